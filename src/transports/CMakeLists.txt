@@ -12,7 +12,7 @@ flexi_library(flexi_beast SOURCES beast.cpp)
 flexi_library(flexi_peer_client SOURCES peer_client.cpp peer_connection.cpp LINKS flexi_core flexi_runtime flexi_net)
 # Below everything that brings or takes messages of others.
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
-flexi_library(flexi_endpoints SOURCES content.cpp destination.cpp endpoint.cpp shape.cpp direct_path.cpp source_runner.cpp LINKS flexi_core flexi_runtime flexi_net flexi_sqlite PRIVATE_LINKS simdjson::simdjson OpenSSL::Crypto)
+flexi_library(flexi_endpoints SOURCES content.cpp destination.cpp endpoint.cpp shape.cpp direct_path.cpp intent_log.cpp source_runner.cpp LINKS flexi_core flexi_runtime flexi_net flexi_sqlite PRIVATE_LINKS simdjson::simdjson OpenSSL::Crypto)
 flexi_test(endpoints_test SOURCES content_test.cpp destination_test.cpp endpoint_test.cpp source_runner_test.cpp LINKS flexi_endpoints)
 flexi_test(admission_test SOURCES admission_test.cpp LINKS flexi_admission)
 flexi_test(json_codec_test SOURCES body_text_test.cpp json_codec_test.cpp LINKS flexi_json_codec)

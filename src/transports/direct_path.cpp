@@ -5,46 +5,50 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <limits>
+#include <tuple>
 
 namespace flexi::transports {
 
 namespace asio = boost::asio;
 using core::Result;
 using std::chrono::milliseconds;
-using Clock = std::chrono::steady_clock;
 
 namespace {
 
+using Clock = std::chrono::steady_clock;
+
 /// Fewer are no burden for the queue, which then knows all about them.
 constexpr std::size_t kFewest = 64;
-/// One of the messages that were on their way may be what the process died of: the queue finds out which, and sets it aside.
-constexpr std::size_t kQueuedAfterDeath = 10'000;
 constexpr milliseconds kLookAgain{10}, kStandsStill{100};
 constexpr std::chrono::seconds kTimeout{30}, kLongestWait{5}, kImpatient{1};
-/// What is written beside a position while messages go directly.
-const std::string kMark = " directly";
+
+std::vector<core::MessageId> ids_of(const std::vector<SourceMessage>& messages) {
+  std::vector<core::MessageId> ids;
+  ids.reserve(messages.size());
+  for (auto& message : messages) ids.push_back(message.id);
+  return ids;
+}
 
 }  // namespace
 
-core::awaitable<Result<void>> DirectPath::load() {
-  FLEXI_CO_TRY(const auto mark, co_await parts_.positions.load(parts_.key + kMark, core::CallContext::with_timeout(kTimeout)));
-  begun_ = !mark.empty();
-  if (begun_) queued_after_death_ = kQueuedAfterDeath;
-  co_return core::ok();
+core::awaitable<void> DirectPath::prepare(SourceBatch& batch) {
+  auto& messages = batch.messages;
+  bool direct = messages.size() >= kFewest;
+  for (auto& message : messages) {
+    const auto since = intents_.in_doubt_since(message.id);
+    if (since) message.at = *since;
+    // One that was on its way may be what the process died of: the queue finds out which, and sets it aside.
+    if (since || !message.comes_again) direct = false;
+  }
+  auto way = direct ? parts_.way() : nullptr;
+  if (!way) co_return;
+  if (co_await intents_.open(ids_of(messages), messages.front().at)) batch.way = std::move(way);
 }
 
 core::awaitable<bool> DirectPath::deliver(SourceBatch& batch) {
   auto& messages = batch.messages;
-  if (queued_after_death_ > 0) {
-    queued_after_death_ -= std::min(queued_after_death_, messages.size());
-    co_return false;
-  }
-  if (messages.size() < kFewest || !std::all_of(messages.begin(), messages.end(), [](auto& message) { return message.comes_again; })) co_return false;
-  batch.way = parts_.way();
   DirectDelivery::Look look;
   if (!batch.way || !co_await queue_is_empty(*batch.way, messages, look)) co_return false;
-  if (!begun_) co_await mark(true);
-  if (!begun_) co_return false;
   for (std::size_t i = 0; i < messages.size(); ++i)
     if (!look.known[i]) parts_.scope.spawn(deliver_one(*batch.way, messages[i]));
   co_await parts_.scope.join();
@@ -56,9 +60,7 @@ core::awaitable<bool> DirectPath::queue_is_empty(DirectDelivery& way, const std:
   const auto begin = Clock::now();
   auto now = begin, shorter_at = begin;
   for (auto least = std::numeric_limits<std::int64_t>::max();;) {
-    std::vector<core::MessageId> ids;
-    for (auto& message : messages) ids.push_back(message.id);
-    auto looked = co_await way.look(std::move(ids));
+    auto looked = co_await way.look(ids_of(messages));
     if (!looked) co_return false;
     look = std::move(looked).value();
     if (look.waiting == 0) co_return true;
@@ -93,19 +95,17 @@ core::awaitable<void> DirectPath::note(SourceBatch& batch) {
   for (auto& message : batch.messages) message.taken = message.delivered;
 }
 
+void DirectPath::close(const SourceBatch& batch) {
+  if (batch.way) intents_.close_oldest();
+}
+
 core::awaitable<void> DirectPath::end() {
-  if (begun_) co_await mark(false);
+  std::ignore = co_await intents_.flush();  // if not, the next run has a doubt too many
 }
 
 void DirectPath::hurry() {
   hurried_ = true;
   timer_.cancel();
-}
-
-/// Written before the first message goes this way, and taken back at a stop: what is found there at a start tells of a death.
-core::awaitable<void> DirectPath::mark(bool begun) {
-  const auto saved = co_await parts_.positions.save(parts_.key + kMark, begun ? "begun" : "", core::CallContext::with_timeout(kTimeout));
-  if (saved) begun_ = begun;
 }
 
 }  // namespace flexi::transports

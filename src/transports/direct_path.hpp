@@ -12,6 +12,7 @@
 #include "core/positions.hpp"
 #include "runtime/task_scope.hpp"
 #include "transports/direct_delivery.hpp"
+#include "transports/intent_log.hpp"
 
 namespace flexi::transports {
 
@@ -27,7 +28,7 @@ struct SourceMessage {
 };
 struct SourceBatch {
   std::vector<SourceMessage> messages;
-  std::unique_ptr<DirectDelivery> way{};  ///< of those that are delivered
+  std::unique_ptr<DirectDelivery> way{};  ///< null: they go into the queue
 };
 
 /// When a source's messages go directly, and what is written of it.
@@ -41,14 +42,18 @@ class DirectPath {
     std::string hop;
     runtime::TaskScope& scope;  ///< for one call for each message
   };
-  explicit DirectPath(Parts parts) : parts_(std::move(parts)), timer_(parts_.scope.executor()) {}
+  explicit DirectPath(Parts parts) : parts_(std::move(parts)), timer_(parts_.scope.executor()), intents_(parts_.positions, parts_.key) {}
 
   /// Before anything else: how the last run ended.
-  core::awaitable<core::Result<void>> load();
+  core::awaitable<core::Result<void>> load() { return intents_.load(); }
+  /// Gives the batch its way, if it may go directly, and writes that it will.
+  core::awaitable<void> prepare(SourceBatch& batch);
   /// @return whether the destination has them all
   core::awaitable<bool> deliver(SourceBatch& batch);
   /// What is delivered is taken, once this is written.
   core::awaitable<void> note(SourceBatch& batch);
+  /// All of it is taken, as is all before it.
+  void close(const SourceBatch& batch);
   core::awaitable<void> end();
   /// Nothing is waited for any more.
   void hurry();
@@ -56,12 +61,11 @@ class DirectPath {
  private:
   core::awaitable<bool> queue_is_empty(DirectDelivery& way, const std::vector<SourceMessage>& messages, DirectDelivery::Look& look);
   core::awaitable<void> deliver_one(DirectDelivery& way, SourceMessage& message);
-  core::awaitable<void> mark(bool begun);
 
   Parts parts_;
   boost::asio::steady_timer timer_;
-  bool begun_ = false, hurried_ = false;
-  std::size_t queued_after_death_ = 0;  ///< so many more go into the queue
+  IntentLog intents_;
+  bool hurried_ = false;
   std::chrono::steady_clock::time_point impatient_until_{};
 };
 

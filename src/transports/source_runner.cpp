@@ -197,19 +197,23 @@ core::awaitable<void> SourceRunner::pump() {
     reading_ = !stopping_;
     if (reading_) thread_ = std::thread([this] { read(); });
   }
-  for (;;) {
-    std::vector<SourceMessage> batch;
+  SourceBatch delivered;  // their destination has them, and the queue does not know yet
+  while (!out_of_time_) {
+    SourceBatch batch;
     bool reading;
     {
       std::lock_guard lock(mutex_);
-      batch.swap(waiting_);
+      batch.messages.swap(waiting_);
       reading = reading_;
       changed_.notify_all();
     }
-    if (batch.empty()) {
+    // The short write before the long one: while the last are noted, these are on their way.
+    co_await direct_.prepare(batch);
+    if (!delivered.messages.empty()) takes_.spawn(take(std::exchange(delivered, {})));
+    if (batch.messages.empty()) {
       co_await takes_.join();
       co_await save_position();
-      if (!reading) break;
+      if (!reading || out_of_time_) break;
       std::unique_lock lock(mutex_);
       if (!waiting_.empty() || !reading_) continue;
       // Whoever changes that posts the wake-up behind us.
@@ -217,17 +221,13 @@ core::awaitable<void> SourceRunner::pump() {
       co_await pause(std::chrono::hours(24));
       continue;
     }
-    SourceBatch taken{std::move(batch)};
-    const bool delivered = co_await direct_.deliver(taken);
+    const bool all = co_await direct_.deliver(batch);
     co_await takes_.join();
     if (out_of_time_) break;  // those before these are not taken
-    // While that is written the next are on their way. What goes into the queue must be there before the next are.
-    if (delivered) takes_.spawn(take(std::move(taken)));
-    else co_await take(std::move(taken));
-    if (out_of_time_) break;
+    if (all) delivered = std::move(batch);
+    else co_await take(std::move(batch));  // what goes into the queue must be there before the next are on their way
     if (std::chrono::steady_clock::now() - saved_at_ > kSaveEvery) co_await save_position();
   }
-  co_await takes_.join();
   co_await save_position();
   co_await direct_.end();
 }
@@ -240,6 +240,7 @@ core::awaitable<void> SourceRunner::take(SourceBatch batch) {
   const auto count = static_cast<std::uint64_t>(refused - batch.messages.begin());
   counter_.add(static_cast<double>(count));
   out_of_time_ = refused != batch.messages.end();
+  if (!out_of_time_) direct_.close(batch);
   std::lock_guard lock(mutex_);
   taken_ += count;
   for (auto it = batch.messages.begin(); it != refused; ++it)

@@ -8,6 +8,8 @@
 #include <latch>
 #include <map>
 
+#include "core/timestamp.hpp"
+
 namespace flexi::transports {
 namespace {
 
@@ -22,21 +24,25 @@ struct Queue final : core::Handler {
       co_return core::overloaded("the queue is full");
     }
     taken.emplace_back(request.id.str(), std::get<core::Json>(request.payload).text);
+    accepted_at.push_back(request.accepted_at);
     co_return core::Reply{.message = "queued"};
   }
   std::mutex mutex;
   int refusals = 0;
   std::vector<std::pair<std::string, std::string>> taken;
+  std::vector<core::Timestamp> accepted_at;
 };
 
 struct Positions final : core::Positions {
   core::awaitable<Result<std::string>> load(std::string source, core::CallContext) override { co_return all[source]; }
   core::awaitable<Result<void>> save(std::string source, std::string position, core::CallContext) override {
+    if (full) co_return core::unavailable("the disk is full");
     all[source] = std::move(position);
     co_return core::ok();
   }
   std::map<std::string, std::string> all;
-  std::string& kept = all["count numbers:"];
+  bool full = false;
+  std::string& kept() { return all["count numbers:"]; }
 };
 
 /// A destination that takes all but some, and what the queue says of it.
@@ -47,7 +53,7 @@ struct ShortWay final : DirectDelivery {
     std::vector<std::int64_t> waiting;  ///< what the next looks find
     int notes = 0, failing_note = 0;
     int first_unnoted = 0;
-    std::function<void()> on_failure = [] {};
+    std::function<void()> on_failure = [] {}, on_delivery = [] {};
   };
   explicit ShortWay(State& shared) : state(shared) {}
   core::awaitable<Result<Look>> look(std::vector<core::MessageId> ids) override {
@@ -62,6 +68,7 @@ struct ShortWay final : DirectDelivery {
     auto& text = std::get<core::Json>(request.payload).text;
     if (text == state.refused) co_return core::invalid_argument("not this one");
     state.delivered.push_back(text);
+    state.on_delivery();
     co_return core::Reply{.message = "delivered"};
   }
   core::awaitable<Result<void>> note(std::vector<Delivered> messages, std::string hops) override {
@@ -111,6 +118,11 @@ struct AtOnce final : Source {
   const boost::asio::any_io_executor shard;
 };
 
+core::awaitable<void> expect_ok(core::awaitable<Result<void>> work) {
+  const auto result = co_await std::move(work);
+  EXPECT_TRUE(result);
+}
+
 struct SourceRunnerTest : testing::Test {
   std::unique_ptr<SourceRunner> start(std::unique_ptr<Source> source) {
     SourceRunner::Parts parts{.name = "numbers:", .action = "count", .source = std::move(source), .queue = queue, .positions = positions};
@@ -122,6 +134,11 @@ struct SourceRunnerTest : testing::Test {
   static void wait_for(SourceRunner& runner) {
     while (!runner.status().ended) std::this_thread::sleep_for(1ms);
   }
+  void run_to_end(std::unique_ptr<Source> source) {
+    auto runner = start(std::move(source));
+    wait_for(*runner);
+    shards.run(runner->stop({}));
+  }
   runtime::Metrics metrics;
   runtime::Readiness readiness;
   runtime::Shards shards{2};
@@ -129,7 +146,6 @@ struct SourceRunnerTest : testing::Test {
   Positions positions;
   bool has_short_way = false;
   ShortWay::State short_way;
-  std::string& begun = positions.all["count numbers: directly"];
 };
 
 TEST_F(SourceRunnerTest, PutsAllIntoTheQueueInOrderAndRemembersWhere) {
@@ -139,7 +155,7 @@ TEST_F(SourceRunnerTest, PutsAllIntoTheQueueInOrderAndRemembersWhere) {
   shards.run(runner->stop({}));
   ASSERT_EQ(queue.taken.size(), 5000u);
   for (std::size_t i = 0; i < queue.taken.size(); ++i) ASSERT_EQ(queue.taken[i].second, std::to_string(i + 1));
-  EXPECT_EQ(positions.kept, "5000");
+  EXPECT_EQ(positions.kept(), "5000");
   runner = start(std::make_unique<Numbers>(5002));
   wait_for(*runner);
   shards.run(runner->stop({}));
@@ -156,7 +172,7 @@ TEST_F(SourceRunnerTest, WaitsForAQueueThatRefuses) {
 
 TEST_F(SourceRunnerTest, TheSamePlaceHasTheSameId) {
   for (int i = 0; i < 2; ++i) {
-    positions.kept.clear();
+    positions.kept().clear();
     auto runner = start(std::make_unique<Numbers>(2));
     wait_for(*runner);
     shards.run(runner->stop({}));
@@ -171,7 +187,7 @@ TEST_F(SourceRunnerTest, StopsWhileTheQueueTakesNothing) {
   auto runner = start(std::make_unique<Numbers>(100'000));
   shards.run(runner->stop({.grace = 50ms}));
   EXPECT_TRUE(queue.taken.empty());
-  EXPECT_EQ(positions.kept, "");
+  EXPECT_EQ(positions.kept(), "");
 }
 
 TEST_F(SourceRunnerTest, ManyGoToTheirDestinationAndWhatItRefusesIntoTheQueue) {
@@ -181,22 +197,60 @@ TEST_F(SourceRunnerTest, ManyGoToTheirDestinationAndWhatItRefusesIntoTheQueue) {
   wait_for(*runner);
   shards.run(runner->stop({}));
   EXPECT_EQ(runner->status().taken, 1000u);
-  EXPECT_EQ(positions.kept, "1000");
+  EXPECT_EQ(positions.kept(), "1000");
   EXPECT_EQ(short_way.delivered.size(), 999u);
   EXPECT_EQ(short_way.delivered, short_way.noted);
   ASSERT_EQ(queue.taken.size(), 1u);
   EXPECT_EQ(queue.taken.front().second, "400");
-  EXPECT_EQ(begun, "") << "taken back at the stop";
+  EXPECT_EQ(positions.all["count numbers: directly"], "") << "nothing is left in doubt";
 }
 
-TEST_F(SourceRunnerTest, AfterADeathAllGoIntoTheQueueForAWhile) {
+TEST_F(SourceRunnerTest, WhatWasOnItsWayAtACrashIsQueuedWithItsFirstTime) {
   has_short_way = true;
-  begun = "begun";
-  auto runner = start(std::make_unique<Numbers>(9000));
-  wait_for(*runner);
-  shards.run(runner->stop({}));
-  EXPECT_EQ(queue.taken.size(), 9000u);
+  std::map<std::string, std::string> disk;
+  core::Timestamp crash;
+  short_way.on_delivery = [&] {
+    if (short_way.delivered.size() == 1) disk = positions.all, crash = std::chrono::system_clock::now();
+  };
+  run_to_end(std::make_unique<AtOnce>(100, shards.executor(0)));
+  positions.all = disk;
+  run_to_end(std::make_unique<Numbers>(0));  // a run in which they don't come
+  run_to_end(std::make_unique<AtOnce>(101, shards.executor(0)));
+  EXPECT_EQ(short_way.delivered.size(), 100u) << "by the first run alone";
+  ASSERT_EQ(queue.accepted_at.size(), 101u);
+  for (std::size_t i = 0; i < 100; ++i) ASSERT_LE(queue.accepted_at[i], crash);
+  EXPECT_GT(queue.accepted_at[100], crash) << "a new one has its own";
+}
+
+TEST_F(SourceRunnerTest, NothingGoesDirectlyUnlessThatIsWrittenFirst) {
+  has_short_way = true;
+  positions.full = true;
+  run_to_end(std::make_unique<AtOnce>(100, shards.executor(0)));
   EXPECT_TRUE(short_way.delivered.empty());
+  EXPECT_EQ(queue.taken.size(), 100u);
+}
+
+TEST_F(SourceRunnerTest, DoubtsOfTheLastCrashesAreKept) {
+  const auto id = [](std::size_t crash) { return core::MessageId::parse("id-" + std::to_string(crash)).value(); };
+  const auto at = core::from_unix_micros(17);
+  for (std::size_t crash = 0; crash <= IntentLog::kBatchesKept; ++crash) {
+    IntentLog log(positions, "source");
+    shards.run(expect_ok(log.load()));
+    shards.run(expect_ok(log.open({id(crash)}, at)));
+  }
+  IntentLog log(positions, "source");
+  shards.run(expect_ok(log.load()));
+  EXPECT_FALSE(log.in_doubt_since(id(0)));
+  EXPECT_EQ(log.in_doubt_since(id(1)), at);
+  EXPECT_EQ(log.in_doubt_since(id(IntentLog::kBatchesKept)), at);
+}
+
+TEST_F(SourceRunnerTest, ReadsIntentsAsTheyAreStored) {
+  positions.all = {{"source in doubt", "17 a b\n"}, {"source directly", "18 c\n19 a d\n"}};
+  IntentLog log(positions, "source");
+  shards.run(expect_ok(log.load()));
+  for (auto [id, micros] : {std::pair{"a", 17}, {"b", 17}, {"c", 18}, {"d", 19}})
+    EXPECT_EQ(log.in_doubt_since(core::MessageId::parse(id).value()), core::from_unix_micros(micros)) << id;
 }
 
 TEST_F(SourceRunnerTest, NothingIsTakenBeforeWhatCameFirst) {
@@ -211,7 +265,7 @@ TEST_F(SourceRunnerTest, NothingIsTakenBeforeWhatCameFirst) {
   auto runner = start(std::make_unique<Numbers>(100'000));
   failed.wait();
   shards.run(runner->stop({.grace = 50ms}));  // the next are delivered meanwhile
-  EXPECT_EQ(std::stoi(positions.kept), short_way.first_unnoted - 1);
+  EXPECT_EQ(std::stoi(positions.kept()), short_way.first_unnoted - 1);
 }
 
 TEST_F(SourceRunnerTest, WhatCameFirstGoesFirst) {

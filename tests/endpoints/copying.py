@@ -3,6 +3,7 @@
 
 import contextlib
 import signal
+import sqlite3
 import subprocess
 
 from program import BINARY, clean_environment
@@ -55,6 +56,30 @@ def copying(folder, source, *destinations, settings=None):
     finally:
         if copy.process.poll() is None:
             copy.kill()
+
+
+def kill_behind_a_delivery(folder, destination, bodies):
+    """Copies them from a file, with a kill at the worst moment: the destination has messages that the data folder has not noted."""
+    source = folder / "in.jsonl"
+
+    def copy_to_the_end():
+        with copying(folder, f"file://{source}", destination) as copy:
+            assert copy.wait(60) == 0, copy.said()
+
+    def alter(statement):
+        [file] = folder.glob("data/copies/*/flexiconnect.db")
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            database.execute(statement)
+
+    source.touch()
+    copy_to_the_end()  # makes the database
+    alter(f"CREATE TRIGGER stuck BEFORE INSERT ON queue_ids WHEN new.seq > {len(bodies) * 2 // 3} BEGIN SELECT raise(ABORT, 'stuck'); END")
+    source.write_bytes(b"".join(body + b"\n" for body in bodies))
+    with copying(folder, f"file://{source}", destination) as copy:
+        eventually(lambda: "a source waits for the queue" in copy.said(), "nothing more is noted")
+        copy.kill()
+    alter("DROP TRIGGER stuck")
+    copy_to_the_end()
 
 
 def copy_to_each(folder, tries, password):

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 from running import running, system  # noqa: F401, I001  fixtures, and where the next ones are
-from copying import copying
+from copying import copying, kill_behind_a_delivery
 from program import BINARY, clean_environment
 from system import Message
 from waiting import eventually
@@ -48,6 +48,14 @@ def write_lines(folder, messages):
 def same(system, got, wanted):
     """All, once, and in order where the system has one."""
     return got == wanted if system.in_order else sorted(got) == sorted(wanted)
+
+
+def check_stored(system, messages):
+    """None is lost, and none is there twice where that is promised."""
+    eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "nothing is lost")  # who listens may hear the last ones late
+    if system.stores_once:
+        counts = collections.Counter(bodies(system.read(system.name)))
+        assert max(counts.values()) == 1, f"{sum(count > 1 for count in counts.values())} are there twice"
 
 
 def test_comes_in(system, tmp_path):
@@ -132,7 +140,7 @@ def test_our_process_is_killed_while_messages_come_in(system, tmp_path):
     with copying(tmp_path, url, f"file://{out}") as copy:
         eventually(lambda: len(set(lines(out))) == len(messages), "nothing is lost")
         assert copy.stop() == 0, copy.said()
-    # Once in our queue; how often the file has it is the file's row.
+    assert not system.stores_once or len(lines(out)) == len(messages), "some are there twice"
     assert copy.said().count("dead-lettered") == 0
 
 
@@ -145,10 +153,13 @@ def test_our_process_is_killed_while_messages_go_out(system, tmp_path):
             copy.kill()
     with copying(tmp_path, source, url) as copy:
         assert copy.wait(60) == 0, copy.said()
-    counts = collections.Counter(bodies(system.read(system.name)))
-    assert set(counts) == set(bodies(messages)), "something is lost"
-    if system.stores_once:
-        assert max(counts.values()) == 1, f"{sum(count > 1 for count in counts.values())} are there twice"
+    check_stored(system, messages)
+
+
+def test_our_process_is_killed_between_a_delivery_and_its_note(system, tmp_path):
+    messages = numbered(4000)
+    kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages))
+    check_stored(system, messages)
 
 
 def test_its_server_is_killed(system, tmp_path):

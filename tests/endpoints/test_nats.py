@@ -10,7 +10,7 @@ import certificates
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 import nats_users
-from copying import copying
+from copying import copying, kill_behind_a_delivery
 from nats_system import Nats
 from program import BINARY, clean_environment
 from system import Message
@@ -76,6 +76,15 @@ def test_a_stream_that_has_forgotten_the_ids_stores_once(nats, tmp_path):
     counts = collections.Counter(message.body for message in nats.read("orders"))
     assert len(counts) == 3000
     assert max(counts.values()) == 1
+
+
+def test_what_it_took_without_our_queue_is_stored_once_too(nats, tmp_path):
+    nats.ask(lambda _, jetstream: jetstream.add_stream(name="orders", subjects=["orders"], duplicate_window=0.1))
+    bodies = [message.body for message in numbered(4000)]
+    kill_behind_a_delivery(tmp_path, nats.destination("orders"), bodies)
+    stored = [message.body for message in nats.read("orders")]
+    assert len(stored) == len(bodies)
+    assert stored == bodies
 
 
 def test_a_message_that_is_too_large_is_refused_alone(nats, tmp_path):
