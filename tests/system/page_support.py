@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import types
 
 import axe
 import pytest
@@ -10,6 +11,7 @@ from conftest import embedded_only, eventually
 from selenium import webdriver
 from selenium.webdriver.chrome.options import Options
 from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 
 CHROMIUM, DRIVER = pathlib.Path("/usr/bin/chromium"), pathlib.Path("/usr/bin/chromedriver")
@@ -99,8 +101,18 @@ class Page:
         """Found and clicked in one step: a list that is read anew may be drawn anew in between."""
         self.driver.execute_script("document.querySelectorAll('#log-list .entry')[arguments[0]].click()", index)
 
+    def values(self, selector):
+        """Of all inputs that match, in one call."""
+        return self.driver.execute_script("return [...document.querySelectorAll(arguments[0])].map((input) => input.value)", selector)
+
     def focused(self):
-        return self.driver.switch_to.active_element
+        """Id, tag and text of what has the focus, in one call: it may be gone at the next. The body, which has it when nothing has, has no text."""
+        return types.SimpleNamespace(**self.driver.execute_script("""
+            const element = document.activeElement;
+            return {id: element.id, tag: element.localName, text: element === document.body ? "" : element.innerText.trim()};"""))
+
+    def press(self, key):
+        ActionChains(self.driver).send_keys(key).perform()
 
     def resize(self, width, height=900):
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 700})

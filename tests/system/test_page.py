@@ -25,7 +25,7 @@ def test_each_view_has_an_address_a_title_and_a_link(page):  # noqa: F811
         eventually(lambda: page.all(f".view-{view} h1"), f"{view} opens")
         assert page.driver.current_url.endswith(f"#/{view}")
         assert page.driver.title == f"{page.texts('nav a[aria-current]')[0].splitlines()[0]} · FlexiConnect"
-        assert page.focused().tag_name == "h1", "a screen reader begins where the view does"
+        assert page.focused().tag == "h1", "a screen reader begins where the view does"
 
 
 @PAGE_ALONE

@@ -50,7 +50,7 @@ def test_a_letter_says_why_it_failed_and_where_it_has_been(page, poison):  # noq
         return  # there the receipt is that of the entry which has the id
     assert page.all(".letter .timeline")
     page.driver.find_element("css selector", ".letter-receipt a").click()
-    eventually(lambda: page.all(".view-log") and page.one("log-trace").get_attribute("value"), "its trace opens in the log")
+    eventually(lambda: page.all(".view-log") and any(page.values("#log-trace")), "its trace opens in the log")
 
 
 def test_replay_and_discard(page, poison, own):  # noqa: F811

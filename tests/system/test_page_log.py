@@ -93,7 +93,7 @@ def test_an_entry_opens_to_its_record_and_where_it_has_been(page, own):
     assert page.fact("log-detail", "trace_id") == trace
     address = page.driver.current_url
     page.driver.find_element("link text", trace).click()
-    eventually(lambda: len(page.entries()) == 2 and page.one("log-trace").get_attribute("value") == trace, "the list is the trace's")
+    eventually(lambda: len(page.entries()) == 2 and page.values("#log-trace") == [trace], "the list is the trace's")
     page.driver.get("about:blank")
     page.driver.get(address)
     eventually(lambda: page.all("#log-data") and "17" in page.text("log-data"), "its address can be shared")
@@ -171,8 +171,8 @@ def test_the_keyboard_is_enough(page, own):
     eventually(lambda: len(page.entries()) == 2, "both show")
     page.all("#log-list .entry")[0].send_keys(Keys.ARROW_DOWN)
     assert "one" in page.focused().text
-    page.focused().send_keys(Keys.ENTER)
-    eventually(lambda: page.focused().get_attribute("id") == "log-detail-title", "the focus goes to what was opened")
+    page.press(Keys.ENTER)
+    eventually(lambda: page.focused().id == "log-detail-title", "the focus goes to what was opened")
     page.driver.find_element("css selector", "#log-detail .close").send_keys(Keys.ENTER)
     eventually(lambda: "one" in page.focused().text, "and back")
 

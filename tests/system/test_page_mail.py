@@ -69,7 +69,7 @@ def test_the_keyboard_is_enough(page, own):
     send(own)
     page.look()
     eventually(lambda: page.all("#mail-list a"), "the mail shows")[0].send_keys(Keys.ENTER)
-    eventually(lambda: page.focused().get_attribute("id") == "mail-subject", "the focus goes to the mail")
+    eventually(lambda: page.focused().id == "mail-subject", "the focus goes to the mail")
     page.driver.find_element("css selector", '#mail [data-tab="html"]').send_keys(Keys.ARROW_RIGHT)
     assert page.focused().text == "Plain" and "Hello world!" in page.text("mail-part")
     page.driver.find_element("css selector", "#mail .close").send_keys(Keys.ENTER)

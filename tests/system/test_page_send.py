@@ -115,7 +115,7 @@ def test_the_payload_is_checked_while_typing(page):  # noqa: F811
     page.type("payload", '{"name": "x",')
     assert page.text("payload-state").startswith("Not JSON") and page.one("payload").get_attribute("aria-invalid") == "true"
     page.click("send")
-    assert page.focused().get_attribute("id") == "payload"
+    assert page.focused().id == "payload"
     assert page.all(".history-row") == []
     page.type("payload", '{"name": "x"}')
     assert "“data” is missing" in page.text("payload-state")

@@ -107,11 +107,11 @@ def test_the_page_has_the_transports_that_the_server_names(page, own):  # noqa: 
     for width in (1360, 390):
         page.resize(width)
         page.go("#/send")
-        eventually(lambda: set(vias) <= {choice.get_attribute("value") for choice in page.all("input[name=via]")}, "each can be sent by")
+        eventually(lambda: set(vias) <= set(page.values("input[name=via]")), "each can be sent by")
         page.go("#/system")
         eventually(lambda: page.texts(".way-node strong") == vias, "the map has each")
         page.go("#/lab")
-        eventually(lambda: [choice.get_attribute("value") for choice in page.all("input[name=ways]")] == vias, "each can be raced")
+        eventually(lambda: page.values("input[name=ways]") == vias, "each can be raced")
     colours = page.driver.execute_script("const style = getComputedStyle(document.documentElement); return arguments[0].map((via) => style.getPropertyValue(`--way-${via}`))", vias)
     assert all(colours) and len(set(colours)) == len(vias), colours
     page.check_widths()
