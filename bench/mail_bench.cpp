@@ -80,15 +80,16 @@ double mails_per_second(bool kept, unsigned connections, double seconds) {
   mail.mime = "Subject: bench\r\n\r\n" + std::string(40, '-') + "\r\n";
   for (int i = 0; i < 60; ++i) mail.mime += std::string(70, 'x') + "\r\n";
   std::atomic<long> sent{0};
+  const std::atomic<bool> stopping{false};
   const auto begin = Clock::now();
   const auto end = begin + std::chrono::duration<double>(seconds);
   std::vector<std::thread> threads;
   for (unsigned i = 0; i < connections; ++i)
     threads.emplace_back([&] {
-      auto session = std::make_unique<mailers::smtp::SmtpSession>(options);
+      auto session = std::make_unique<mailers::smtp::SmtpSession>(options, stopping);
       while (Clock::now() < end) {
-        if (!kept) session = std::make_unique<mailers::smtp::SmtpSession>(options);
-        if (auto delivered = session->send(mail, {}); !delivered) {
+        if (!kept) session = std::make_unique<mailers::smtp::SmtpSession>(options, stopping);
+        if (auto delivered = session->send(mail); !delivered) {
           std::fprintf(stderr, "%s (%s)\n", delivered.error().message.c_str(), delivered.error().detail.c_str());
           std::_Exit(1);
         }

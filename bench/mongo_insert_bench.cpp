@@ -34,7 +34,7 @@ long insert_until(mongoc_client_pool_t* pool, const char* database, std::chrono:
     std::vector<const bson_t*> whole(documents.begin(), documents.end());
     if (mongoc_collection_insert_many(logs, whole.data(), batch, nullptr, nullptr, &error)) count += static_cast<long>(batch);
     else if (!failed.exchange(true)) std::fprintf(stderr, "%s\n", error.message);
-    for (auto* document : documents) bson_destroy(document);
+    for (bson_t* document : documents) bson_destroy(document);
   }
   mongoc_write_concern_destroy(concern);
   mongoc_collection_destroy(logs);

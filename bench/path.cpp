@@ -97,11 +97,10 @@ std::unique_ptr<core::Server> serve(Process& process, core::Via via, core::Handl
 }
 
 std::unique_ptr<core::Client> connect(Process& process, const std::string& endpoint, const http::HttpClientOptions& http_options = {}) {
-  switch (via_of(endpoint)) {
-    case core::Via::grpc: return must(grpc::connect({}, process.view(), endpoint));
-    case core::Via::rpc: return must(rpc::connect({}, process.view(), endpoint));
-    default: return must(http::connect(http_options, process.view(), endpoint));
-  }
+  const auto via = via_of(endpoint);
+  if (via == core::Via::grpc) return must(grpc::connect({}, process.view(), endpoint));
+  if (via == core::Via::rpc) return must(rpc::connect({}, process.view(), endpoint));
+  return must(http::connect(http_options, process.view(), endpoint));
 }
 
 void until_told(const std::string& endpoint) {

@@ -147,6 +147,7 @@ function(flexi_test name)
 endfunction()
 
 # flexi_bench(<name> SOURCES … LINKS …): a program that measures, in the build folder; only a release is worth measuring.
+# `make test` compiles it, too, so that it keeps up with what it calls.
 function(flexi_bench name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
   if(FLEXI_SANITIZE)
@@ -154,7 +155,7 @@ function(flexi_bench name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LINKS})
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} EXCLUDE_FROM_ALL ${FLEXI_QUICK})
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
 
 # flexi_fuzz(<name> SOURCES … LINKS …): one libFuzzer target, with its first inputs in corpus/<name>/ beside it. Where nothing

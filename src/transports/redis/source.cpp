@@ -204,7 +204,7 @@ class RedisSource final : public Source {
   bool give(Intake& intake, std::string id, const redisReply& texts) {
     std::vector<Field> fields;
     for (std::size_t i = 0; i + 1 < texts.elements; i += 2) fields.emplace_back(text_of(*texts.element[i]), text_of(*texts.element[i + 1]));
-    if (!intake.give({.content = content_of(fields, options_.field), .place = identity_ + ":" + id, .position = consumer_, .order = order_of(id)}))
+    if (!intake.give({.content = content_of(fields, options_.field), .place = identity_ + ":" + id, .order = order_of(id), .position = consumer_}))
       return false;
     unanswered_.push_back(std::move(id));
     return true;

@@ -17,6 +17,7 @@ class Object : public Server {
   Object(std::shared_ptr<ServerConnection> connection, const Exported& exported) : connection_(std::move(connection)), exported_(exported) {}
 
  protected:
+  ~Object() = default;
   kj::Promise<void> answer(auto& context, core::Result<Plan> plan, kj::Maybe<schema::EventSink::Client> events = nullptr) {
     context.allowCancellation();
     context.releaseParams();
