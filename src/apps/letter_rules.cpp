@@ -33,7 +33,7 @@ Result<GivenPayload> read_given_payload(const core::DeadLetter& letter, std::str
   if (letter.is_request) return read_given_request(letter, json);
   FLEXI_TRY(auto payload, transports::payload_from_json(letter.action, json));
   FLEXI_TRY(check(letter.action, payload));
-  if (auto* own = std::get_if<core::Json>(&payload)) own->compared_by_value = true;  // it came inside a request's body
+  if (payload.get_if<core::Json>()) payload.edit<core::Json>().compared_by_value = true;  // it came inside a request's body
   auto text = transports::payload_to_json(payload);
   return GivenPayload{std::move(payload), std::move(text)};
 }

@@ -6,6 +6,7 @@
 #include "core/call_context.hpp"
 #include "core/hops.hpp"
 #include "core/message_id.hpp"
+#include "core/payload.hpp"
 #include "core/timestamp.hpp"
 
 namespace flexi::core {
@@ -137,6 +138,29 @@ TEST(CallContext, RemainingIsNeverNegativeAndOnlyShrinks) {
   context = CallContext::with_timeout(std::chrono::seconds(1));
   EXPECT_EQ(context.limited_to(std::chrono::seconds(5)).deadline, context.deadline);
   EXPECT_LT(context.limited_to(std::chrono::milliseconds(5)).deadline, context.deadline);
+}
+
+TEST(Payload, CopiesShareItUntilOneIsEdited) {
+  const Payload first = LogEntry{"event", "data"};
+  Payload second = first;
+  EXPECT_EQ(&first.get<LogEntry>(), &second.get<LogEntry>());
+  second.edit<LogEntry>().data = "other";
+  EXPECT_EQ(first.get<LogEntry>().data, "data");
+  EXPECT_EQ(second, Payload(LogEntry{"event", "other"}));
+  const auto* own = &second.get<LogEntry>();
+  EXPECT_EQ(&second.edit<LogEntry>(), own) << "what nobody shares is not copied";
+}
+
+TEST(Payload, IsAnEmptyObjectAtFirst) {
+  Payload edited;
+  edited.edit<Json>().text = "[]";
+  EXPECT_EQ(Payload().get<Json>().text, "{}");
+  EXPECT_EQ(Payload().get_if<Mail>(), nullptr);
+}
+
+TEST(Payload, KindsKeepTheirNumbers) {
+  const Payload kinds[] = {Json{}, Credentials{}, LogEntry{}, Mail{}};
+  for (std::size_t i = 0; i < std::size(kinds); ++i) EXPECT_EQ(kinds[i].index(), i);
 }
 
 }  // namespace

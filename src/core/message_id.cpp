@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/message_id.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -8,6 +9,17 @@
 #include "core/random.hpp"
 
 namespace flexi::core {
+
+namespace {
+
+/// A table, because comparisons of an id's random characters are branches that no processor predicts.
+constexpr auto kInIds = [] {
+  std::array<bool, 256> allowed{};
+  for (std::size_t c = 0x21; c < 0x7f; ++c) allowed[c] = c != '"' && c != '\\' && c != '\'';
+  return allowed;
+}();
+
+}  // namespace
 
 MessageId MessageId::generate() {
   // 48 bits of milliseconds, then 12 bits of the sub-millisecond (method 3 of section 6.2), so that ids made in one
@@ -36,9 +48,8 @@ Result<MessageId> MessageId::parse(std::string_view text, std::string_view field
   const auto bad = [field](const std::string& what) { return invalid_argument(std::string(field) + what); };
   if (text.empty()) return bad(" must not be empty");
   if (text.size() > kMaxBytes) return bad(" must be at most " + std::to_string(kMaxBytes) + " characters");
-  for (unsigned char c : text)
-    if (c <= 0x20 || c >= 0x7f || c == '"' || c == '\\' || c == '\'')
-      return bad(" may hold printable ASCII characters only, without spaces, quotes and backslashes");
+  if (!std::all_of(text.begin(), text.end(), [](unsigned char c) { return kInIds[c]; }))
+    return bad(" may hold printable ASCII characters only, without spaces, quotes and backslashes");
   return MessageId(std::string(text));
 }
 

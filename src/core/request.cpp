@@ -24,10 +24,4 @@ bool is_administrative(std::string_view action) {
   return std::find(std::begin(kSubjects), std::end(kSubjects), action.substr(0, dot)) != std::end(kSubjects);
 }
 
-const Mail* mail_of(const Payload& payload) {
-  auto* mail = std::get_if<BoxedMail>(&payload);
-  return mail ? mail->get() : nullptr;
-}
-Mail* mail_of(Payload& payload) { return const_cast<Mail*>(mail_of(std::as_const(payload))); }
-
 }  // namespace flexi::core

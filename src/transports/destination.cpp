@@ -37,7 +37,7 @@ class DestinationClient final : public core::Client {
   ~DestinationClient() override { end(); }
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext) override {
-    auto* payload = std::get_if<core::Json>(&request.payload);
+    auto* payload = request.payload.get_if<core::Json>();
     if (!payload) co_return core::invalid_argument("only actions of a configuration's own have destinations");
     FLEXI_CO_TRY(auto content, content_of(*payload));
     if (auto free = check_free(); !free) co_return free.error();

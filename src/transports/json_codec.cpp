@@ -327,19 +327,19 @@ void append_attachments(std::string& out, const core::Mail& mail) {
 core::Result<core::Credentials> read_credentials(std::string_view json) {
   FLEXI_TRY(auto object, parse_object(json));
   FLEXI_TRY(auto payload, read_payload(core::actions::kAuth, object, ""));
-  return std::get<core::Credentials>(std::move(payload));
+  return std::move(payload.edit<core::Credentials>());
 }
 
 core::Result<core::LogEntry> read_log_entry(std::string_view json) {
   FLEXI_TRY(auto object, parse_object(json));
   FLEXI_TRY(auto payload, read_payload(core::actions::kLog, object, ""));
-  return std::get<core::LogEntry>(std::move(payload));
+  return std::move(payload.edit<core::LogEntry>());
 }
 
 core::Result<core::Mail> read_mail(std::string_view json) {
   FLEXI_TRY(auto object, parse_object(json));
   FLEXI_TRY(auto payload, read_payload(core::actions::kMail, object, ""));
-  return std::move(*core::mail_of(payload));
+  return std::move(payload.edit<core::Mail>());
 }
 
 core::Result<std::string> template_data(std::string_view json) {
@@ -360,16 +360,16 @@ core::Result<core::Payload> payload_from_json(std::string_view action, std::stri
 }
 
 std::string payload_to_json(const core::Payload& payload) {
-  if (auto* json = std::get_if<core::Json>(&payload)) return json->text;
+  if (auto* json = payload.get_if<core::Json>()) return json->text;
   std::string out = "{";
-  if (auto* entry = std::get_if<core::LogEntry>(&payload)) {
+  if (auto* entry = payload.get_if<core::LogEntry>()) {
     out.reserve(entry->name.size() + entry->data.size() + 32);
     append_texts(out, *entry);
-  } else if (auto* credentials = std::get_if<core::Credentials>(&payload)) {
+  } else if (auto* credentials = payload.get_if<core::Credentials>()) {
     append_texts(out, *credentials);
   } else {
-    append_texts(out, *core::mail_of(payload));
-    append_attachments(out, *core::mail_of(payload));
+    append_texts(out, payload.get<core::Mail>());
+    append_attachments(out, payload.get<core::Mail>());
   }
   return out += '}';
 }
@@ -397,7 +397,7 @@ struct FindWrongText {
 }  // namespace
 
 core::Result<void> check_utf8(const core::Payload& payload) {
-  const auto wrong = core::visit_payload(FindWrongText{}, payload);
+  const auto wrong = payload.visit(FindWrongText{});
   if (!wrong.empty()) return core::invalid_argument(std::string(wrong) + " must be valid UTF-8");
   return core::ok();
 }

@@ -32,7 +32,7 @@ TEST(JsonCodec, AnEntryMayHaveASeverityOfAnyKind) {
   EXPECT_EQ(severity(R"("err\u00f6r")"), "err\xc3\xb6r");
   EXPECT_EQ(severity("-1.50E2"), "-1.50E2") << "before there was such a field clients may have sent anything";
   EXPECT_EQ(severity(R"({"level": 3})"), R"({"level": 3})");
-  EXPECT_EQ(std::get<core::LogEntry>(read_handle_body(R"({"action":"log","log":{"name":"n","severity":7,"data":"d"}})").value().request.payload).severity, "7");
+  EXPECT_EQ(read_handle_body(R"({"action":"log","log":{"name":"n","severity":7,"data":"d"}})").value().request.payload.get<core::LogEntry>().severity, "7");
   EXPECT_EQ(read_log_body(R"({"name":"n","data":"d","severity":"x"})").value().ignored, "");
   EXPECT_THAT(why(read_log_entry(R"({"name":"n","data":"d","severity":"a\u0000"})")), HasSubstr("severity must not hold a NUL"));
   EXPECT_EQ(payload_to_json(core::LogEntry{"n", "d"}), R"({"name":"n","data":"d"})") << "as older versions wrote it";
@@ -108,19 +108,19 @@ TEST(JsonCodec, HandleBodyHasRoutingAndPayload) {
   EXPECT_TRUE(body.has_via);
   EXPECT_EQ(body.request.ack, core::Ack::stored);
   EXPECT_EQ(body.id, "k1");
-  EXPECT_EQ(std::get<core::LogEntry>(body.request.payload).data, "d");
+  EXPECT_EQ(body.request.payload.get<core::LogEntry>().data, "d");
 
   const auto custom = read_handle_body(R"({"action":"invoice","invoice":{"total": 1.5, "to" : ["x"]}})").value();
-  EXPECT_EQ(std::get<core::Json>(custom.request.payload).text, R"({"total": 1.5, "to" : ["x"]})") << "the service may check a signature";
-  EXPECT_EQ(std::get<core::Json>(read_handle_body(R"({"action":"none"})").value().request.payload).text, "{}");
+  EXPECT_EQ(custom.request.payload.get<core::Json>().text, R"({"total": 1.5, "to" : ["x"]})") << "the service may check a signature";
+  EXPECT_EQ(read_handle_body(R"({"action":"none"})").value().request.payload.get<core::Json>().text, "{}");
 }
 
 TEST(JsonCodec, AnActionsPayloadStaysAsItWasWritten) {
   for (std::string payload : {R"({ "total": 19.90,  "ratio":0.1234567890123456789 })", "123456789012345678901234567890", "1e400", R"(["\u00eb", "\/"])", "\"x\"", "false"}) {
     const auto body = read_handle_body(R"({"action":"pay", "pay" : )" + payload + "\n}").value();
-    EXPECT_EQ(std::get<core::Json>(body.request.payload).text, payload);
-    EXPECT_TRUE(std::get<core::Json>(body.request.payload).compared_by_value);
-    EXPECT_EQ(std::get<core::Json>(payload_from_json("pay", payload).value()).text, payload);
+    EXPECT_EQ(body.request.payload.get<core::Json>().text, payload);
+    EXPECT_TRUE(body.request.payload.get<core::Json>().compared_by_value);
+    EXPECT_EQ(payload_from_json("pay", payload).value().get<core::Json>().text, payload);
   }
   EXPECT_EQ(read_log_entry(R"({"name":"n","data":"d","else":1e400})").value().data, "d");
   EXPECT_THAT(why(read_mail(R"({"to":"t","subject":"s","message":"m","data":{"n":1e400}})")), HasSubstr("data must not hold a number of more than 64 bits"));
@@ -154,8 +154,8 @@ TEST(JsonCodec, HandleBodyRefusals) {
 }
 
 TEST(JsonCodec, LogBodyIsEitherForm) {
-  EXPECT_EQ(std::get<core::LogEntry>(read_log_body(R"({"name":"n","data":"d"})").value().request.payload).name, "n");
-  EXPECT_EQ(std::get<core::LogEntry>(read_log_body(R"({"action":"log","log":{"name":"n","data":"d"}})").value().request.payload).name, "n");
+  EXPECT_EQ(read_log_body(R"({"name":"n","data":"d"})").value().request.payload.get<core::LogEntry>().name, "n");
+  EXPECT_EQ(read_log_body(R"({"action":"log","log":{"name":"n","data":"d"}})").value().request.payload.get<core::LogEntry>().name, "n");
   EXPECT_FALSE(read_log_body(R"({"action":"mail","mail":{}})"));
 }
 

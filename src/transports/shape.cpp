@@ -33,7 +33,7 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
 }
 
 Result<std::optional<core::Json>> Shape::apply(const core::Request& request) const {
-  auto* payload = std::get_if<core::Json>(&request.payload);
+  auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
   FLEXI_TRY(auto content, content_of(*payload));
   runtime::JsonWriter headers;

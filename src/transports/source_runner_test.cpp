@@ -23,7 +23,7 @@ struct Queue final : core::Handler {
       --refusals;
       co_return core::overloaded("the queue is full");
     }
-    taken.emplace_back(request.id.str(), std::get<core::Json>(request.payload).text);
+    taken.emplace_back(request.id.str(), request.payload.get<core::Json>().text);
     accepted_at.push_back(request.accepted_at);
     co_return core::Reply{.message = "queued"};
   }
@@ -65,7 +65,7 @@ struct ShortWay final : DirectDelivery {
     co_return look;
   }
   core::awaitable<Result<core::Reply>> deliver(core::Request request, core::CallContext) override {
-    auto& text = std::get<core::Json>(request.payload).text;
+    auto& text = request.payload.get<core::Json>().text;
     if (text == state.refused) co_return core::invalid_argument("not this one");
     state.delivered.push_back(text);
     state.on_delivery();

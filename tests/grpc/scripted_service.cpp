@@ -44,7 +44,7 @@ std::string how_it_arrived(const Request& request, const core::CallContext& cont
   json.begin_object().field("id", request.id.str()).field("id_from_caller", request.id_from_caller).field("via", core::to_string(request.via));
   json.field("ack", request.ack ? core::to_string(*request.ack) : "").field("caller", context.caller).field("hops", context.hops);
   json.field("trace", context.trace.to_traceparent()).field("remaining_ms", context.has_deadline() ? context.remaining().count() : -1);
-  if (auto* payload = std::get_if<core::Json>(&request.payload)) json.key("payload").raw(payload->text);
+  if (auto* payload = request.payload.get_if<core::Json>()) json.key("payload").raw(payload->text);
   return json.end_object().take();
 }
 
@@ -62,12 +62,12 @@ core::awaitable<Result<Reply>> ScriptedService::handle(Request request, core::Ca
   const auto action = request.action;
   Reply reply;
   if (action == actions::kLog) {
-    if (std::get<core::LogEntry>(request.payload).name == "wait") co_return co_await wait();
+    if (request.payload.get<core::LogEntry>().name == "wait") co_return co_await wait();
     co_return log(request);
   }
-  if (action == actions::kAuth) co_return log_in(std::get<core::Credentials>(request.payload));
+  if (action == actions::kAuth) co_return log_in(request.payload.get<core::Credentials>());
   if (action == actions::kMail) {
-    reply.message = "sent to " + core::mail_of(request.payload)->to;
+    reply.message = "sent to " + request.payload.get<core::Mail>().to;
     co_return reply;
   }
   if (action == "echo" || action == actions::kLogsList) {
@@ -77,7 +77,7 @@ core::awaitable<Result<Reply>> ScriptedService::handle(Request request, core::Ca
   }
   if (action == actions::kLogsTail) {
     reply.message = "ok";
-    reply.events = std::make_unique<Events>(std::get<core::Json>(request.payload).text.find("endless") != std::string::npos, tails_);
+    reply.events = std::make_unique<Events>(request.payload.get<core::Json>().text.find("endless") != std::string::npos, tails_);
     co_return reply;
   }
   if (action == "counts") {

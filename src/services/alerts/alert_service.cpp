@@ -136,7 +136,7 @@ core::awaitable<Result<Reply>> AlertService::handle(core::Request request, core:
 }
 
 core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core::CallContext) {
-  auto* payload = std::get_if<core::Json>(&request.payload);
+  auto* payload = request.payload.get_if<core::Json>();
   if (!payload) co_return core::invalid_argument(request.action + " takes a JSON object");
   FLEXI_CO_TRY(auto params, runtime::JsonObject::parse(payload->text));
   const bool all = request.action == kList;

@@ -45,14 +45,13 @@ AuthenticationService::AuthenticationService(AuthenticationParts parts, Authenti
 
 awaitable<Result<Reply>> AuthenticationService::handle(core::Request request, CallContext context) {
   if (request.action == core::actions::kAuth) {
-    auto* credentials = std::get_if<core::Credentials>(&request.payload);
-    if (!credentials) co_return core::invalid_argument("auth must hold email and password");
-    co_return co_await log_in(std::move(*credentials), std::move(context));
+    if (!request.payload.get_if<core::Credentials>()) co_return core::invalid_argument("auth must hold email and password");
+    co_return co_await log_in(std::move(request.payload.edit<core::Credentials>()), std::move(context));
   }
   if (request.action == core::actions::kMeGet) {
-    auto* params = std::get_if<core::Json>(&request.payload);
+    auto* params = request.payload.get_if<core::Json>();
     if (!params) co_return core::invalid_argument("me.get takes a JSON object with the field token");
-    co_return co_await whose(std::move(*params), std::move(context));
+    co_return co_await whose(*params, std::move(context));
   }
   co_return co_await user_actions_.handle(std::move(request), std::move(context));
 }

@@ -110,7 +110,7 @@ TEST_F(Authentication, AnswersWithTheUserAndLeavesAnEntry) {
   ASSERT_EQ(recorder.seen.size(), 1u);
   EXPECT_EQ(recorder.seen[0].action, "log");
   EXPECT_FALSE(recorder.seen[0].id.empty());
-  auto& entry = std::get<core::LogEntry>(recorder.seen[0].payload);
+  auto& entry = recorder.seen[0].payload.get<core::LogEntry>();
   EXPECT_EQ(entry.name, "authentication");
   EXPECT_EQ(entry.data, "Ann@example.com logged in");
 }

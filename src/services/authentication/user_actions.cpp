@@ -94,10 +94,10 @@ awaitable<Result<Reply>> UserActions::list(CallContext context) {
 awaitable<Result<Reply>> UserActions::handle(core::Request request, CallContext context) {
   const auto action = request.action;
   if (!action.starts_with("users.")) co_return core::unimplemented("unknown action");
-  auto* params = std::get_if<core::Json>(&request.payload);
-  if (!params) co_return core::invalid_argument(action + " takes a JSON object");
-  auto parsed = JsonObject::parse(params->text);
-  ::explicit_bzero(params->text.data(), params->text.size());
+  if (!request.payload.get_if<core::Json>()) co_return core::invalid_argument(action + " takes a JSON object");
+  auto& text = request.payload.edit<core::Json>().text;
+  auto parsed = JsonObject::parse(text);
+  ::explicit_bzero(text.data(), text.size());
   if (!parsed) co_return parsed.error();
   const auto& object = parsed.value();
 

@@ -121,7 +121,7 @@ core::awaitable<Result<Reply>> Broker::dispatch(const Route& route, Request requ
   }
 
   std::string mail_to;
-  if (auto* mail = core::mail_of(request.payload)) mail_to = mail->to;
+  if (auto* mail = request.payload.get_if<core::Mail>()) mail_to = mail->to;
   auto result = co_await target.value()->handle(std::move(request), std::move(context));
   if (result) {
     word(result.value(), route.action(), ack, mail_to);

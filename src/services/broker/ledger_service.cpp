@@ -133,7 +133,7 @@ void LedgerService::show(const Reading& reading) {
 
 core::awaitable<Result<Reply>> LedgerService::handle(core::Request request, core::CallContext context) {
   if (request.action != core::actions::kLedgerGet) co_return core::unimplemented("no action " + request.action + " here");
-  if (auto* payload = std::get_if<core::Json>(&request.payload)) {
+  if (auto* payload = request.payload.get_if<core::Json>()) {
     FLEXI_CO_TRY(auto params, runtime::JsonObject::parse(payload->text));
     if (auto known = params.nothing_unknown(); !known) co_return known.error();
   }

@@ -25,7 +25,7 @@ class Logger final : public core::Handler {
  public:
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext) override {
     std::lock_guard lock(mutex_);
-    params = std::get<core::Json>(request.payload).text;
+    params = request.payload.get<core::Json>().text;
     if (refusal) co_return *refusal;
     reader_ = std::make_shared<runtime::EventBuffer>(runtime::EventBufferLimits{});
     Reply reply;

@@ -47,7 +47,7 @@ core::PayloadDigest digest_of(const core::Request& request) {
   std::string text;
   add(text, request.action);
   text += static_cast<char>(request.payload.index());
-  core::visit_payload(AddFields{text}, request.payload);
+  request.payload.visit(AddFields{text});
   unsigned char hash[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash);
   core::PayloadDigest digest;

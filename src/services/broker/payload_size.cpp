@@ -44,10 +44,10 @@ struct Bytes {
 }  // namespace
 
 core::Result<void> check_size(const core::Payload& payload, std::size_t limit) {
-  const auto raw = core::visit_payload(Bytes{false}, payload);
+  const auto raw = payload.visit(Bytes{false});
   // Nearly every payload: small enough whatever it holds.
   if (raw * kLongestEscape + kNamesBytes <= limit) return core::ok();
-  if (core::visit_payload(Bytes{true}, payload) <= limit) return core::ok();
+  if (payload.visit(Bytes{true}) <= limit) return core::ok();
   return core::invalid_argument("the payload must be at most " + std::to_string(limit) + " bytes as JSON");
 }
 

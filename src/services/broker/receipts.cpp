@@ -158,7 +158,7 @@ core::awaitable<Result<std::optional<Receipt>>> DeadLetterReceipts::find_receipt
 
 core::awaitable<Result<Reply>> ReceiptService::handle(core::Request request, core::CallContext context) {
   if (request.action != core::actions::kReceiptsGet) co_return core::unimplemented("no action " + request.action + " here");
-  auto* payload = std::get_if<core::Json>(&request.payload);
+  auto* payload = request.payload.get_if<core::Json>();
   if (!payload) co_return core::invalid_argument("receipts.get takes a JSON object with the field id");
   FLEXI_CO_TRY(auto params, runtime::JsonObject::parse(payload->text));
   FLEXI_CO_TRY(auto text, params.required_string("id"));

@@ -114,7 +114,7 @@ TEST_F(ReceiptServiceTest, BadInputIsNamed) {
 /// A service that answers one JSON text.
 struct TextService final : core::Handler {
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext) override {
-    asked = std::get<core::Json>(request.payload).text;
+    asked = request.payload.get<core::Json>().text;
     action = request.action;
     if (failure) co_return *failure;
     co_return core::Reply{.message = "ok", .data = data};

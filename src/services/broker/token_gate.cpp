@@ -36,7 +36,8 @@ core::awaitable<Result<core::Reply>> TokenGate::handle(core::Request request, co
   // A caller is named where the administrator's token was shown, or where this machine stands for it.
   if (context.caller.empty() && (core::is_administrative(request.action) || is_protected_(request.action))) return admit(std::move(request), std::move(context));
   if (request.action == actions::kMeGet && !context.bearer.empty())
-    if (auto* params = std::get_if<core::Json>(&request.payload); params && runtime::text_to_compare(*params) == "{}") params->text = token_json(context.bearer);
+    if (auto* params = request.payload.get_if<core::Json>(); params && runtime::text_to_compare(*params) == "{}")
+      request.payload.edit<core::Json>().text = token_json(context.bearer);
   context.bearer.clear();
   return inner_.handle(std::move(request), std::move(context));
 }

@@ -67,7 +67,7 @@ TEST_F(TokenGateTest, NothingIsAdministeredWithoutACaller) {
 TEST_F(TokenGateTest, AnAdministratorsTokenAdministers) {
   accounts.data = std::string(R"({"email":"a@b","administrator":true})");
   EXPECT_TRUE(call("users.delete", "eyJ.x.y"));
-  EXPECT_EQ(std::get<core::Json>(accounts.requests.at(0).payload).text, R"({"token":"eyJ.x.y"})");
+  EXPECT_EQ(accounts.requests.at(0).payload.get<core::Json>().text, R"({"token":"eyJ.x.y"})");
   EXPECT_EQ(inner.contexts.at(0).caller, "admin");
   EXPECT_TRUE(inner.contexts.at(0).bearer.empty());
 }
@@ -93,9 +93,9 @@ TEST_F(TokenGateTest, ATokenThatIsNotValidOpensNothing) {
 
 TEST_F(TokenGateTest, WhoAsksAboutHimselfNeedNotRepeatHisToken) {
   EXPECT_TRUE(call("me.get", "eyJ.x.y"));
-  EXPECT_EQ(std::get<core::Json>(inner.requests.at(0).payload).text, R"({"token":"eyJ.x.y"})");
+  EXPECT_EQ(inner.requests.at(0).payload.get<core::Json>().text, R"({"token":"eyJ.x.y"})");
   EXPECT_TRUE(call("me.get", ""));
-  EXPECT_EQ(std::get<core::Json>(inner.requests.at(1).payload).text, "{}");
+  EXPECT_EQ(inner.requests.at(1).payload.get<core::Json>().text, "{}");
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ LabService::LabService(LabOptions options, LabPorts ports) : options_(options), 
 core::awaitable<Result<Reply>> LabService::handle(core::Request request, core::CallContext context) {
   if (request.action != core::actions::kLabRun) co_return core::unimplemented("no action " + request.action + " here");
   if (!options_.enabled) co_return core::permission_denied("the lab is switched off here (lab.enabled)");
-  auto* params = std::get_if<core::Json>(&request.payload);
+  auto* params = request.payload.get_if<core::Json>();
   if (!params) co_return core::invalid_argument(request.action + " takes a JSON object");
   auto plan = read_plan(params->text, options_, ports_.check);
   if (!plan) co_return plan.error();

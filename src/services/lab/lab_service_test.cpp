@@ -47,7 +47,7 @@ class Broker final : public core::Handler {
     if (request.action == "logs.count") {
       ++asked;
       if (!counts) co_return core::unavailable("the store is away");
-      const auto trace = runtime::JsonObject::parse(std::get<core::Json>(request.payload).text).value().required_string("trace").value();
+      const auto trace = runtime::JsonObject::parse(request.payload.get<core::Json>().text).value().required_string("trace").value();
       for (auto& [id, later] : late)
         if (id == trace && later > 0) --later, ++stored[id];
       co_return Reply{.message = "ok", .data = "{\"count\":" + std::to_string(stored[trace]) + "}"};

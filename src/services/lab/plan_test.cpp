@@ -9,7 +9,7 @@ namespace {
 using core::Via;
 
 core::Result<void> check(const core::Payload& payload) {
-  if (std::get<core::LogEntry>(payload).name == "forbidden") return core::invalid_argument("name must not be that");
+  if (payload.get<core::LogEntry>().name == "forbidden") return core::invalid_argument("name must not be that");
   return core::ok();
 }
 

@@ -33,7 +33,7 @@ void write_letter(JsonWriter& json, const core::DeadLetter& letter) {
 }
 
 Result<JsonObject> params_of(const core::Request& request) {
-  auto* json = std::get_if<core::Json>(&request.payload);
+  auto* json = request.payload.get_if<core::Json>();
   if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
   return JsonObject::parse(json->text);
 }

@@ -99,7 +99,7 @@ std::string page_to_json(const std::vector<core::LogRecord>& records) {
 }  // namespace
 
 Result<void> check_log(const core::Payload& payload) {
-  auto* entry = std::get_if<core::LogEntry>(&payload);
+  auto* entry = payload.get_if<core::LogEntry>();
   if (!entry) return core::invalid_argument("log must hold name and data");
   if (entry->name.empty()) return core::invalid_argument("name must not be empty");
   for (auto& field : core::kLogTexts) {
@@ -129,23 +129,23 @@ awaitable<Result<Reply>> LoggerService::handle(core::Request request, CallContex
 awaitable<Result<Reply>> LoggerService::read(core::Request request, CallContext context) {
   constexpr std::string_view kReads[] = {core::actions::kLogsList, core::actions::kLogsCount, core::actions::kLogsGet, core::actions::kLogsKnown, core::actions::kLogsTail};
   if (std::find(std::begin(kReads), std::end(kReads), request.action) == std::end(kReads)) co_return core::unimplemented("unknown action");
-  auto* params = std::get_if<core::Json>(&request.payload);
+  auto* params = request.payload.get_if<core::Json>();
   if (!params) co_return core::invalid_argument(request.action + " takes a JSON object");
   if (request.action == core::actions::kLogsTail) co_return tail(*params);
-  if (request.action == core::actions::kLogsCount) co_return co_await count(std::move(*params), std::move(context));
-  if (request.action == core::actions::kLogsGet) co_return co_await get(std::move(*params), std::move(context));
-  if (request.action == core::actions::kLogsKnown) co_return co_await known(std::move(*params), std::move(context));
-  co_return co_await list(std::move(*params), std::move(context));
+  if (request.action == core::actions::kLogsCount) co_return co_await count(*params, std::move(context));
+  if (request.action == core::actions::kLogsGet) co_return co_await get(*params, std::move(context));
+  if (request.action == core::actions::kLogsKnown) co_return co_await known(*params, std::move(context));
+  co_return co_await list(*params, std::move(context));
 }
 
 awaitable<Result<Reply>> LoggerService::store_entry(core::Request request, CallContext context) {
   if (auto checked = check_log(request.payload); !checked) co_return checked.error();
-  auto* entry = std::get_if<core::LogEntry>(&request.payload);
+  auto& entry = request.payload.edit<core::LogEntry>();
   const auto now = std::chrono::system_clock::now();
   const auto way = core::departed_by(context.hops);
   const bool published = core::counted_by_publisher(context.hops);
   context.add_hop("logger");
-  core::LogRecord record{std::move(*entry), std::move(request.id), request.accepted_at == core::Timestamp{} ? now : request.accepted_at, now};
+  core::LogRecord record{std::move(entry), std::move(request.id), request.accepted_at == core::Timestamp{} ? now : request.accepted_at, now};
   record.trace_id = context.trace.trace_id;
   record.hops = std::move(context.hops);
   record.via = way.value_or(request.via);

@@ -124,7 +124,7 @@ awaitable<void> wait_until(CallContext::Clock::time_point time) {
 }  // namespace
 
 core::Result<void> check_mail(const core::Payload& payload) {
-  auto* mail = core::mail_of(payload);
+  auto* mail = payload.get_if<core::Mail>();
   if (!mail) return core::invalid_argument("mail must hold to, subject and message");
   FLEXI_TRY(check_content(*mail));
   return core::ok();
@@ -151,13 +151,12 @@ MailService::MailService(MailOptions options, MailTemplates templates, MailPorts
 awaitable<Result<Reply>> MailService::handle(Request request, CallContext context) {
   if (context.expired()) co_return core::deadline_exceeded("the request was not answered in time");
   if (request.action == core::actions::kMail) {
-    auto* mail = core::mail_of(request.payload);
-    if (!mail) co_return core::invalid_argument("mail must be an object with from, to, subject and message");
-    auto content = std::move(*mail);
+    if (!request.payload.get_if<core::Mail>()) co_return core::invalid_argument("mail must be an object with from, to, subject and message");
+    auto content = std::move(request.payload.edit<core::Mail>());
     co_return co_await send(std::move(request), std::move(content), std::move(context));
   }
-  auto* params = std::get_if<core::Json>(&request.payload);
-  std::string text = params ? std::move(params->text) : std::string("{}");
+  auto* params = request.payload.get_if<core::Json>();
+  std::string text = params ? params->text : std::string("{}");
   if (request.action == core::actions::kMailsList) co_return co_await list(std::move(text), std::move(context));
   if (request.action == core::actions::kMailsGet) co_return co_await get(std::move(text), std::move(context));
   if (request.action == core::actions::kMailsKnown) co_return co_await known(std::move(text), std::move(context));

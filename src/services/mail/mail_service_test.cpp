@@ -174,8 +174,8 @@ TEST_F(MailServiceTest, SendsAndLeavesOneEntry) {
   EXPECT_NE(sent.mime.find("Date: Tue, 24 Nov 2026 01:19:36 +0000\r\n"), std::string::npos);
   ASSERT_EQ(logger_.requests.size(), 1u);
   EXPECT_EQ(logger_.requests[0].action, "log");
-  EXPECT_EQ(std::get<core::LogEntry>(logger_.requests[0].payload).name, "mail");
-  EXPECT_EQ(std::get<core::LogEntry>(logger_.requests[0].payload).data, "sent to you@example.com: Hi");
+  EXPECT_EQ(logger_.requests[0].payload.get<core::LogEntry>().name, "mail");
+  EXPECT_EQ(logger_.requests[0].payload.get<core::LogEntry>().data, "sent to you@example.com: Hi");
 }
 
 TEST_F(MailServiceTest, TheMailAndItsEntryKeepTheTraceOfTheirRequest) {
@@ -282,7 +282,7 @@ TEST_F(MailServiceTest, AMailGoesToAllOfItsRecipientsAndNamesNoBlindOne) {
   EXPECT_NE(sent.mime.find("\r\nReply-To: Answers <re@example.com>\r\n"), std::string::npos);
   EXPECT_NE(sent.mime.find("filename=\"a b.txt\""), std::string::npos);
   EXPECT_EQ(sent.mime.find("secret"), std::string::npos);
-  EXPECT_EQ(std::get<core::LogEntry>(logger_.requests.at(0).payload).data.find("secret"), std::string::npos);
+  EXPECT_EQ(logger_.requests.at(0).payload.get<core::LogEntry>().data.find("secret"), std::string::npos);
   // What makes another mail of it.
   std::set<std::string> payloads;
   for (auto change : {+[](core::Mail&) {}, +[](core::Mail& x) { x.bcc.clear(); }, +[](core::Mail& x) { x.attachments[0].content = "Bytes"; },

@@ -142,7 +142,7 @@ class Store final : public core::Handler {
  public:
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     std::string data = request.action;
-    if (auto* entry = std::get_if<core::LogEntry>(&request.payload)) data = entry->data;
+    if (auto* entry = request.payload.get_if<core::LogEntry>()) data = entry->data;
     {
       std::lock_guard lock(mutex);
       ++calls[request.id.str()];

@@ -451,7 +451,7 @@ TEST_F(AmqpTest, LogInsAreTransientAndNeverKept) {
   EXPECT_EQ(call(client, request).error().kind, ErrorKind::invalid_argument) << "accepted";
   request.ack = Ack::stored;
   EXPECT_TRUE(call(client, request));
-  EXPECT_EQ(std::get<core::Credentials>(store.last_request.payload).password, "verysecret");
+  EXPECT_EQ(store.last_request.payload.get<core::Credentials>().password, "verysecret");
   store.failures = 1;
   store.kind = ErrorKind::unauthenticated;
   EXPECT_EQ(call(client, request).error().kind, ErrorKind::unauthenticated);

@@ -18,9 +18,9 @@ namespace {
 
 /// The method that carries a request to its service.
 std::string_view path_of(const core::Request& request) {
-  if (std::holds_alternative<core::LogEntry>(request.payload)) return "/flexiconnect.v1.Logger/WriteLog";
-  if (std::holds_alternative<core::Credentials>(request.payload)) return "/flexiconnect.v1.Authentication/Authenticate";
-  if (core::mail_of(request.payload)) return "/flexiconnect.v1.Mail/Send";
+  if (request.payload.get_if<core::LogEntry>()) return "/flexiconnect.v1.Logger/WriteLog";
+  if (request.payload.get_if<core::Credentials>()) return "/flexiconnect.v1.Authentication/Authenticate";
+  if (request.payload.get_if<core::Mail>()) return "/flexiconnect.v1.Mail/Send";
   return "/flexiconnect.v1.Actions/Call";
 }
 
@@ -74,7 +74,7 @@ class GrpcClient final : public core::Client {
     auto message = write_request(request);
     try {
       if (request.action == actions::kLogsTail) co_return co_await follow(std::move(message), std::move(metadata), std::move(context));
-      const auto* substitute = std::holds_alternative<core::LogEntry>(request.payload) ? &kContractsLog : nullptr;
+      const auto* substitute = request.payload.get_if<core::LogEntry>() ? &kContractsLog : nullptr;
       auto result = co_await channel_->unary(path_of(request), std::move(message), std::move(metadata), std::move(context), substitute);
       co_return read_result(std::move(result));
     } catch (const boost::system::system_error& e) {

@@ -120,7 +120,7 @@ core::Result<core::Payload> take_payload(::logs::Log& message, std::string_view 
 
 core::Result<core::Payload> take_payload(v1::Email& message, std::string_view prefix) {
   FLEXI_TRY(auto payload, take_texts<core::Mail>(message, prefix));
-  auto& mail = *core::mail_of(payload);
+  auto& mail = payload.edit<core::Mail>();
   FLEXI_TRY(mail.data, template_data(mail.data));
   for (auto& attachment : *message.mutable_attachments()) {
     FLEXI_TRY(check_text(prefix, "attachments.name", attachment.name()));
@@ -173,12 +173,12 @@ void note_unknown(const ::google::protobuf::Message& message, std::string& ignor
 }
 
 std::string write_request(const core::Request& request) {
-  if (auto* entry = std::get_if<core::LogEntry>(&request.payload)) {
+  if (auto* entry = request.payload.get_if<core::LogEntry>()) {
     auto& message = reused<v1::LogEntry>();
     write_texts(message, *entry);
     return message.SerializeAsString();
   }
-  if (auto* mail = core::mail_of(request.payload)) {
+  if (auto* mail = request.payload.get_if<core::Mail>()) {
     v1::Email message;
     write_texts(message, *mail);
     for (auto& attachment : mail->attachments) {
@@ -188,7 +188,7 @@ std::string write_request(const core::Request& request) {
     }
     return message.SerializeAsString();
   }
-  if (auto* credentials = std::get_if<core::Credentials>(&request.payload)) {
+  if (auto* credentials = request.payload.get_if<core::Credentials>()) {
     v1::Credentials message;  // of its own: a password is not kept
     write_texts(message, *credentials);
     return message.SerializeAsString();

@@ -98,7 +98,7 @@ TEST(GrpcPayloads, ComeBackAsTheyWere) {
   v1::Email spaced;
   spaced.set_data("{ \"a\" : 1 }");
   const core::Payload taken = take_payload(spaced).value();
-  EXPECT_EQ(core::mail_of(taken)->data, R"({"a":1})") << "one text for one value";
+  EXPECT_EQ(taken.get<core::Mail>().data, R"({"a":1})") << "one text for one value";
   spaced.set_data("[]");
   EXPECT_EQ(take_payload(spaced).error().kind, core::ErrorKind::invalid_argument);
   EXPECT_TRUE(there_and_back<v1::Credentials>("auth", auth) == auth);

@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (auto call = take_handle(handle)) {
       v1::CallRequest again;
       const auto action = call.value().request.action;
-      if (std::holds_alternative<core::Json>(call.value().request.payload)) {
+      if (call.value().request.payload.get_if<core::Json>()) {
         if (!parse(again, write_request(call.value().request))) std::abort();
         auto back = take_call(again);
         if (!back || back.value().action != action || !(back.value().payload == call.value().request.payload)) std::abort();

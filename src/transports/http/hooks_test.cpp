@@ -105,7 +105,7 @@ TEST_F(HooksTest, MakesAMessageOfWhatCame) {
   EXPECT_EQ(call.value().request.id.str(), "72d3162e");
   EXPECT_EQ(call.value().request.via, core::Via::amqp);
   EXPECT_EQ(call.value().request.ack, core::Ack::accepted);
-  const auto content = content_of(std::get<core::Json>(call.value().request.payload)).value();
+  const auto content = content_of(call.value().request.payload.get<core::Json>()).value();
   EXPECT_EQ(content, (Content{.bytes = kGithub.body, .type = "text/plain", .headers = {{"event", "push"}}}));
   EXPECT_EQ(hooks.read("others", in(headers), kGithub.body, 0).error().kind, core::ErrorKind::not_found);
   headers.erase("X-GitHub-Delivery");

@@ -50,7 +50,7 @@ std::string without_dots(std::string_view id) {
 }  // namespace
 
 core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request, const core::CallContext& context) {
-  const auto* payload = std::get_if<core::Json>(&request.payload);
+  const auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only actions of a configuration's own have destinations");
   FLEXI_TRY(const auto content, content_of(*payload));
   const auto header = [&out](std::string_view name, std::string_view value) {

@@ -332,7 +332,7 @@ TEST_F(QueueTest, AReplayMayBringAnotherPayloadWhichIsTheMessageFromThenOn) {
   std::mutex mutex;
   std::string stored;
   ScriptedHandler handler([&](const Request& request, unsigned) -> Result<Reply> {
-    auto& data = std::get<core::LogEntry>(request.payload).data;
+    auto& data = request.payload.get<core::LogEntry>().data;
     if (data == "wrong") return core::invalid_argument("data is wrong");
     std::lock_guard lock(mutex);
     stored = request.id.str() + " " + data;

@@ -30,7 +30,7 @@ std::int64_t digest_of(std::string_view payload) {
 }
 
 std::int64_t digest_of(const core::Payload& payload, std::string_view json) {
-  const auto* own = std::get_if<core::Json>(&payload);
+  const auto* own = payload.get_if<core::Json>();
   return own && own->compared_by_value ? digest_of(runtime::text_to_compare(*own)) : digest_of(json);
 }
 

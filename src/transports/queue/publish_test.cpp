@@ -100,7 +100,7 @@ TEST_F(QueueTest, AnActionsPayloadIsKeptAsWrittenAndComparedByItsValue) {
   ScriptedHandler handler;
   serve(handler);
   ASSERT_TRUE(eventually([&] { return ledger().stored == 1; }));
-  EXPECT_EQ(std::get<core::Json>(handler.last().payload).text, R"({ "total": 19.90 })");
+  EXPECT_EQ(handler.last().payload.get<core::Json>().text, R"({ "total": 19.90 })");
   // Of the program before payloads were passed on as they are written: its ids are kept.
   EXPECT_EQ(digest_of(core::Json{R"({ "total": 19.90,  "n":"\u00eb", "list":[ 1.0, 2e3 ] })", true}, ""), -5134316901816897546);
 }
@@ -348,7 +348,7 @@ TEST_F(QueueTest, LogInsGoThroughMemoryOnly) {
   open();
   EXPECT_EQ(publish(login({})).error().kind, ErrorKind::unavailable) << "nobody consumes";
   ScriptedHandler handler([](const Request& request, unsigned) -> Result<Reply> {
-    EXPECT_EQ(std::get<core::Credentials>(request.payload).password, "Pa55word-on-no-disk");
+    EXPECT_EQ(request.payload.get<core::Credentials>().password, "Pa55word-on-no-disk");
     EXPECT_EQ(request.ack, Ack::stored);
     return core::unauthenticated("invalid credentials");
   });

@@ -149,7 +149,7 @@ Result<Message> Publisher::message_of(core::Request& request, const core::CallCo
   if (request.action.empty() || request.action.size() > kMaxActionBytes)
     return core::invalid_argument("action must be 1 to " + std::to_string(kMaxActionBytes) + " characters");
   if (core::is_administrative(request.action)) return core::invalid_argument("action " + request.action + " can't be queued: it reads or administers");
-  if (std::holds_alternative<core::Credentials>(request.payload)) return core::invalid_argument("credentials are never queued");
+  if (request.payload.get_if<core::Credentials>()) return core::invalid_argument("credentials are never queued");
   if (request.id.empty()) request.id = core::MessageId::generate();
   FLEXI_TRY(check_utf8(request.payload));
   Message message;

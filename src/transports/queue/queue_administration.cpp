@@ -18,7 +18,7 @@ namespace {
 /// Of what an operator gave a letter for its payload.
 Result<std::int64_t> digest_of_given(std::string_view action, const std::string& json) {
   FLEXI_TRY(auto payload, payload_from_json(action, json));
-  if (auto* own = std::get_if<core::Json>(&payload)) own->compared_by_value = true;  // it came inside a request's body
+  if (payload.get_if<core::Json>()) payload.edit<core::Json>().compared_by_value = true;  // it came inside a request's body
   return digest_of(payload, json);
 }
 

@@ -72,19 +72,19 @@ capnp::RemotePromise<schema::Answer> ClientConnection::send(const core::Request&
                                                             const std::shared_ptr<EventQueue>& events) {
   const auto size = size_of(request, context);
   const auto& shown = shared_.shown;
-  if (auto* entry = std::get_if<core::LogEntry>(&request.payload); entry && request.action == actions::kLog) {
+  if (auto* entry = request.payload.get_if<core::LogEntry>(); entry && request.action == actions::kLog) {
     auto message = objects_->get<schema::Logger>(objects_->logger, "Logger").logInfoRequest(size);
     write_text_fields(message.initEntry(), *entry);
     write_metadata(message.initMeta(), request, context, shown);
     return message.send();
   }
-  if (auto* credentials = std::get_if<core::Credentials>(&request.payload); credentials && request.action == actions::kAuth) {
+  if (auto* credentials = request.payload.get_if<core::Credentials>(); credentials && request.action == actions::kAuth) {
     auto message = objects_->get<schema::Authentication>(objects_->authentication, "Authentication").authenticateRequest(size);
     write_text_fields(message.initCredentials(), *credentials);
     write_metadata(message.initMeta(), request, context, shown);
     return message.send();
   }
-  if (auto* mail = core::mail_of(request.payload); mail && request.action == actions::kMail) {
+  if (auto* mail = request.payload.get_if<core::Mail>(); mail && request.action == actions::kMail) {
     auto message = objects_->get<schema::Mail>(objects_->mail, "Mail").sendRequest(size);
     write_text_fields(message.initMail(), *mail);
     write_metadata(message.initMeta(), request, context, shown);

@@ -212,11 +212,11 @@ core::Result<Plan> plan_broker(const Exported& object, schema::Request::Reader r
 
 core::Result<void> check_texts(const core::Payload& payload) {
   FLEXI_TRY(check_utf8(payload));
-  if (core::visit_payload(HoldsNul{}, payload)) return core::invalid_argument("texts must not hold a NUL character");
+  if (payload.visit(HoldsNul{})) return core::invalid_argument("texts must not hold a NUL character");
   return core::ok();
 }
 
-std::size_t payload_bytes(const core::Payload& payload) { return core::visit_payload(TextBytes{}, payload); }
+std::size_t payload_bytes(const core::Payload& payload) { return payload.visit(TextBytes{}); }
 
 capnp::MessageSize size_of(const core::Request& request, const core::CallContext& context) {
   // Each text takes a pointer and ends at a word; the structs, their pointers and the metadata's numbers are the rest.

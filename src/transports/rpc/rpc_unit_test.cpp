@@ -185,7 +185,7 @@ TEST(RpcCodec, ABrokersRequestIsUnderstoodOrSaysWhatIsWrong) {
                       meta.setAcceptedAtMicros(1);
                     }).value();
   EXPECT_EQ(plan.request.action, "mail");
-  EXPECT_EQ(core::mail_of(plan.request.payload)->to, "a@b");
+  EXPECT_EQ(plan.request.payload.get<core::Mail>().to, "a@b");
   EXPECT_EQ(plan.request.id.str(), "key-1");
   EXPECT_TRUE(plan.request.id_from_caller);
   EXPECT_EQ(plan.request.via, core::Via::grpc);

@@ -38,7 +38,7 @@ class Mirror final : public core::Handler {
       co_return reply;
     }
     if (request.action == "auth") {
-      if (std::get<core::Credentials>(request.payload).password != "secret") co_return core::unauthenticated("invalid credentials");
+      if (request.payload.get<core::Credentials>().password != "secret") co_return core::unauthenticated("invalid credentials");
       co_return core::Reply{.message = "Logged in user", .data = kUser};
     }
     if (request.action == "unknown") co_return core::unimplemented("unknown action");
@@ -48,8 +48,8 @@ class Mirror final : public core::Handler {
       co_return error;
     }
     core::Reply reply{.message = "logged", .way = "mirror"};
-    if (auto* entry = std::get_if<core::LogEntry>(&request.payload); entry && entry->data.size() < 100) runtime::append_json_string(reply.data, entry->data);
-    if (auto* json = std::get_if<core::Json>(&request.payload)) reply.data = json->text;
+    if (auto* entry = request.payload.get_if<core::LogEntry>(); entry && entry->data.size() < 100) runtime::append_json_string(reply.data, entry->data);
+    if (auto* json = request.payload.get_if<core::Json>()) reply.data = json->text;
     co_return reply;
   }
 

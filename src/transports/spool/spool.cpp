@@ -39,7 +39,7 @@ Error no_spool() { return later("the queue can't be reached, and there is no spo
 
 /// Only what was to be durably queued, and nothing with a password in it.
 bool may_be_spooled(const Request& request) {
-  return request.ack == core::Ack::accepted && core::may_wait(request.action) && !std::holds_alternative<core::Credentials>(request.payload);
+  return request.ack == core::Ack::accepted && core::may_wait(request.action) && !request.payload.get_if<core::Credentials>();
 }
 
 /// The queue is away, or took longer than it had; not what the queue itself answers.

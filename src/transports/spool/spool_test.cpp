@@ -231,7 +231,7 @@ TEST_F(SpoolTest, DeadLettersOfSeveralActionsUnderOneIdAreToldApart) {
 
 TEST_F(SpoolTest, AReplayMayBringAnotherPayload) {
   queue_.judge = [](const Request& request) -> std::optional<core::Error> {
-    if (std::get<core::LogEntry>(request.payload).data == "mended, and longer") return std::nullopt;
+    if (request.payload.get<core::LogEntry>().data == "mended, and longer") return std::nullopt;
     return core::invalid_argument("too long for RabbitMQ");
   };
   options_.max_bytes = 4096;

@@ -93,12 +93,12 @@ TEST_F(WsTest, AnyJsonRpcClientCallsAnyAction) {
   EXPECT_THAT(answer, HasSubstr(R"("jsonrpc":"2.0","id":"a 1","result":{"message":"done")"));
   EXPECT_THAT(answer, HasSubstr(R"("id":"key")"));
   EXPECT_EQ(mirror.last.action, "log");
-  EXPECT_EQ(std::get<core::LogEntry>(mirror.last.payload), (core::LogEntry{"n", "d"}));
+  EXPECT_EQ(mirror.last.payload.get<core::LogEntry>(), (core::LogEntry{"n", "d"}));
   EXPECT_EQ(mirror.last.via, core::Via::grpc);
   EXPECT_EQ(mirror.last.ack, core::Ack::stored);
   EXPECT_LE(mirror.context.remaining(), 5s);
   EXPECT_THAT(client.ask(R"({"id":2,"method":"resize","params":[1, 2]})"), HasSubstr(R"("id":2,"result")"));
-  EXPECT_EQ(std::get<core::Json>(mirror.last.payload).text, "[1, 2]") << "as it was written";
+  EXPECT_EQ(mirror.last.payload.get<core::Json>().text, "[1, 2]") << "as it was written";
 }
 
 TEST_F(WsTest, ErrorsSayWhatIsWrongAndWhetherToWait) {

@@ -65,7 +65,7 @@ class TestHandler final : public core::Handler {
     }
     if (action == core::actions::kLog) {
       Reply reply{.message = "logged"};
-      const auto& data = std::get<core::LogEntry>(request.payload).data;
+      const auto& data = request.payload.get<core::LogEntry>().data;
       if (data.size() < 100) runtime::append_json_string(reply.data, data);
       reply.duplicate = data == "twice";
       if (reply.duplicate) reply.remarks = "no value for name";
@@ -217,7 +217,7 @@ INSTANTIATE_TEST_SUITE_P(All, Transports, ::testing::ValuesIn(all_transports_und
 TEST_P(Transports, BodiesOfAllSizesArrive) {
   for (std::size_t size : {0, 1, 1 << 20}) {
     ASSERT_TRUE(call(log_request(std::string(size, 'x')))) << size;
-    EXPECT_EQ(std::get<core::LogEntry>(handler.last_request.payload).data.size(), size);
+    EXPECT_EQ(handler.last_request.payload.get<core::LogEntry>().data.size(), size);
   }
 }
 
@@ -228,7 +228,7 @@ TEST_P(Transports, EachTextOfAnEntryArrives) {
     auto request = log_request("");
     request.payload = sent;
     ASSERT_TRUE(call(request));
-    EXPECT_EQ(std::get<core::LogEntry>(handler.last_request.payload), sent);
+    EXPECT_EQ(handler.last_request.payload.get<core::LogEntry>(), sent);
   }
 }
 
@@ -236,7 +236,7 @@ TEST_P(Transports, TheLimitHoldsToTheByte) {
   if (!can().limits_bodies) {
     constexpr std::size_t kBeyondEveryWire = 32 << 20;
     ASSERT_TRUE(call(log_request(std::string(kBeyondEveryWire, 'x'))));
-    EXPECT_EQ(std::get<core::LogEntry>(handler.last_request.payload).data, std::string(kBeyondEveryWire, 'x'));
+    EXPECT_EQ(handler.last_request.payload.get<core::LogEntry>().data, std::string(kBeyondEveryWire, 'x'));
     return;
   }
   const auto limit = fixture->longest_data();
@@ -251,7 +251,7 @@ TEST_P(Transports, TheLimitHoldsToTheByte) {
 TEST_P(Transports, AnyByteArrivesAsItIsOrIsRefused) {
   for (std::string data : {std::string("a\0b", 3), std::string("\xff\xfe"), std::string("\xc3\xa9\xe2\x82\xac"), std::string("\"\\\r\n\t\x01\x7f"), std::string("</script>")}) {
     const auto reply = call(log_request(data));
-    if (reply) EXPECT_EQ(std::get<core::LogEntry>(handler.last_request.payload).data, data);
+    if (reply) EXPECT_EQ(handler.last_request.payload.get<core::LogEntry>().data, data);
     else EXPECT_EQ(reply.error().kind, ErrorKind::invalid_argument) << reply.error().message;
   }
   EXPECT_GE(handler.calls, 3) << "valid UTF-8 must go through";

@@ -151,7 +151,7 @@ core::Error GoConnection::in_doubt(core::Error error) const {
 void GoConnection::write(std::uint64_t seq, const core::Request& request, const core::CallContext& context) {
   auto& out = stream_->output();
   if (peer_ == Peer::has_log_alone) {
-    const auto& entry = std::get<core::LogEntry>(request.payload);
+    const auto& entry = request.payload.get<core::LogEntry>();
     writer_.write(out, RequestHeader{kLogInfo, seq});
     // Nothing but what the contract has, where there is no more.
     const bool whole =

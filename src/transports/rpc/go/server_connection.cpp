@@ -116,7 +116,7 @@ void GoServerConnection::begin(ClientCall& client_call) {
   call->head = std::move(client_call.head);
   call->takes = client_call.takes;
   call->plan = std::move(plan.value());
-  if (const auto* entry = std::get_if<core::LogEntry>(&call->plan.request.payload)) call->plan.log_name = entry->name;
+  if (const auto* entry = call->plan.request.payload.get_if<core::LogEntry>()) call->plan.log_name = entry->name;
   call->action = call->plan.request.action;
   call->id = call->plan.request.id.str();
   call->where = calls_.insert(calls_.end(), call);

@@ -77,7 +77,7 @@ TEST_F(GoServer, AnswersAsGoDoesToTheByte) {
                             "200c001d" +
                                 to_hex("Processed payload via RPC:log"));
   EXPECT_EQ(mirror.last.action, "log");
-  EXPECT_EQ(std::get<core::LogEntry>(mirror.last.payload).data, "event");
+  EXPECT_EQ(mirror.last.payload.get<core::LogEntry>().data, "event");
   EXPECT_FALSE(mirror.last.id.empty());
 }
 
