@@ -30,6 +30,8 @@ class Kafka(System):
     def missing():
         if importlib.util.find_spec("confluent_kafka") is None:
             return "python3-confluent-kafka is not installed"
+        if BINARY.parent.name == "tsan":
+            return "ThreadSanitizer crashes in threads that librdkafka starts by C11's thrd_create"
         if REAL:
             return kafka_server.why_not()
         return "" if MOCK.exists() else f"{MOCK} is not built"

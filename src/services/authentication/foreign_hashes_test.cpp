@@ -35,7 +35,7 @@ constexpr const char* kHashes[] = {
 };
 
 bool verify(PasswordHasher& hasher, const std::string& password, const std::string& hash) {
-  runtime::Shards shards(1);
+  static runtime::Shards shards(1);  // outlives the hasher, whose thread wakes it
   bool right = false;
   shards.run([](PasswordHasher& own, std::string p, std::string h, bool& out) -> core::awaitable<void> {
     out = (co_await own.verify(std::move(p), std::move(h), core::CallContext{})).value();
