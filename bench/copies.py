@@ -20,7 +20,7 @@ sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints"
 SYSTEMS = {"file": "File", "nats": "Nats", "redis": "Redis", "mqtt": "Mqtt", "amqp": "Amqp", "postgres": "Postgres"}
 MESSAGES = 50_000
 LONGEST = 120
-HOW_TO_HAVE_IT = "cargo install mq-bridge-app --version 1.3.0 --no-default-features --features amqp,nats,redis-streams,sqlx,mimalloc"
+HOW_TO_HAVE_IT = "cargo install mq-bridge-app --version 1.3.0 --no-default-features --features amqp,http,nats,redis-streams,sqlx,mimalloc"
 
 
 def lines(file: pathlib.Path) -> int:
