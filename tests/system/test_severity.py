@@ -38,11 +38,10 @@ def test_it_comes_by_every_transport_and_goes_on_by_every_other(shared: Instance
     assert len(all_logs(http, name=unique, severity="by grpc,by amqp")) == 2 * len(callers)
 
 
-def test_the_contracts_calls_take_it(shared: Instance, http: httpx.Client, unique: str) -> None:
+def test_the_contracts_calls_take_it(http: httpx.Client, unique: str) -> None:
     entry = {"name": unique, "data": "x", "severity": "error"}
     for path, body in (("/log", entry), ("/log-gRPC", entry), ("/log-gRPC", {"action": "log", "log": entry})):
-        with shared.at(path).client() as client:
-            answer = client.post(path, json=body)
+        answer = http.post(path, json=body)
         envelope(answer, 202)
         assert "x-flexi-ignored" not in answer.headers
     eventually(lambda: len(all_logs(http, name=unique, severity="error")) == 3, "all have it")
