@@ -16,7 +16,8 @@ template <class Owner>
 struct TextField {
   std::string_view name;
   std::string Owner::*text;
-  bool extra = false;  ///< not of the contract: left out where it is empty, so that what older versions wrote, and what they know a message by, stays what it was
+  /// Not of the contract: left out where it is empty, so that what older versions wrote, and what they know a message by, stays what it was.
+  bool extra = false;
 };
 
 /// Payload of action "auth".
@@ -61,8 +62,9 @@ struct Mail {
 };
 
 inline constexpr TextField<Mail> kMailTexts[] = {
-    {"from", &Mail::from},     {"to", &Mail::to},         {"subject", &Mail::subject},           {"message", &Mail::message},               {"cc", &Mail::cc, true},
-    {"bcc", &Mail::bcc, true}, {"reply_to", &Mail::reply_to, true}, {"template", &Mail::template_name, true}, {"data", &Mail::data, true}};
+    {"from", &Mail::from},      {"to", &Mail::to},         {"subject", &Mail::subject},         {"message", &Mail::message},
+    {"cc", &Mail::cc, true},    {"bcc", &Mail::bcc, true}, {"reply_to", &Mail::reply_to, true}, {"template", &Mail::template_name, true},
+    {"data", &Mail::data, true}};
 
 constexpr auto& texts_of(const Credentials&) { return kCredentialsTexts; }
 constexpr auto& texts_of(const LogEntry&) { return kLogTexts; }
