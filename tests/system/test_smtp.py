@@ -466,10 +466,13 @@ def test_a_server_that_stops_for_seconds_under_load_loses_and_doubles_nothing(ma
     assert counts.keys() <= senders.accepted | senders.open
 
 
-def noted_as_sent(instance):
+SENDING, SENT = 0, 1
+
+
+def noted_as(state, instance):
     """What the ledger of the killed process holds. Its journal is read, not changed."""
     with sqlite3.connect(f"file:{instance.data_dir}/flexiconnect.db?mode=ro", uri=True) as database:
-        return {row[0] for row in database.execute("SELECT id FROM sent_mails WHERE state = 1")}
+        return {row[0] for row in database.execute("SELECT id FROM sent_mails WHERE state = ?", [state])}
 
 
 @pytest.fixture(params=["one process", "a service of its own"])
@@ -488,20 +491,20 @@ def victim(request, make_sending, make_instance, make_gate, smtp):
 
 def test_kill_9_under_load_sends_nothing_again_that_was_noted(victim, smtp):
     asked, killed, move = victim
-    taken, noted = [], []
+    taken, noted, caught = [], [], []
     with Senders(asked) as senders:
         for _ in range(3):
             senders.wait_for(random.randint(20, 60))
             killed.kill()
             time.sleep(0.3)  # what the server had taken is told
             taken.extend(smtp.all_taken())
-            noted.append((noted_as_sent(killed), len(taken)))
+            noted.append((noted_as(SENT, killed), len(taken)))
+            caught.extend(noted_as(SENDING, killed))
             killed.start()
             move()
         senders.wait_for(20)
     drain(asked, smtp, senders, taken)
     for ids, until in noted:
         assert ids and ids.isdisjoint(subjects(taken[until:])), "noted, and sent again"
-    # Between the server's 250 and the note one mail for each connection may be caught, each time: at least once.
-    doubled = {key for key, count in subjects(taken).items() if count != 1}
-    assert len(doubled) <= 3 * 4, doubled
+    # A mail may come once more for each kill that caught it between its claim and its note. How many those are depends on the disk.
+    assert {key: count for key, count in subjects(taken).items() if count > 1 + caught.count(key)} == {}
