@@ -52,9 +52,9 @@ def same(system, got, wanted):
 
 def check_stored(system, messages):
     """None is lost, and none is there twice where that is promised."""
-    eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "nothing is lost")  # who listens may hear the last ones late
+    counts = collections.Counter(bodies(system.read(system.name)))
+    assert set(counts) == set(bodies(messages)), "something is lost"
     if system.stores_once:
-        counts = collections.Counter(bodies(system.read(system.name)))
         assert max(counts.values()) == 1, f"{sum(count > 1 for count in counts.values())} are there twice"
 
 
@@ -159,6 +159,8 @@ def test_our_process_is_killed_while_messages_go_out(system, tmp_path):
 def test_our_process_is_killed_between_a_delivery_and_its_note(system, tmp_path):
     messages = numbered(4000)
     kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages))
+    if not system.stores_once:  # as a subject that somebody listens to, who hears the last ones a moment later
+        eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "all are heard")
     check_stored(system, messages)
 
 

@@ -36,7 +36,7 @@ def ways(page):  # noqa: F811
 
 def test_a_race_is_drawn_counted_and_saved(lab, tmp_path):
     lab.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
-    chosen = [choice.get_attribute("value") for choice in lab.all("input[name=ways]")]
+    chosen = lab.values("input[name=ways]")
     assert {DIRECT, "http", "grpc", "rpc", "amqp"} == set(chosen)
     set_up(lab, rate=20, seconds=2)
     lab.click("lab-start")
