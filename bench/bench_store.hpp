@@ -27,15 +27,15 @@ struct Store {
       logs = std::make_unique<NullLogStore>();
       return;
     }
-    runtime::sqlite::DatabaseOptions options;
+    drivers::sqlite::DatabaseOptions options;
     options.path = where;
-    auto opened = runtime::sqlite::Database::open(options, log, metrics);
+    auto opened = drivers::sqlite::Database::open(options, log, metrics);
     if (!opened) throw std::runtime_error(opened.error().message);
     database = std::move(opened.value());
     logs = std::move(stores::sqlite::open_log_store(*database, {}).value());
   }
   runtime::Metrics metrics;
-  std::unique_ptr<runtime::sqlite::Database> database;
+  std::unique_ptr<drivers::sqlite::Database> database;
   std::unique_ptr<core::LogStore> logs;
 };
 

@@ -12,8 +12,8 @@
 
 #include "bench_store.hpp"
 #include "flexiconnect/v1/flexiconnect.grpc.pb.h"
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
 
 namespace {
 

@@ -17,11 +17,11 @@
 
 #include "bench_store.hpp"
 #include "flexiconnect/v1/flexiconnect.pb.h"
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "queues/rabbitmq/amqp.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/broker/broker.hpp"
 #include "services/logger/logger_service.hpp"
-#include "transports/amqp/amqp.hpp"
 #include "transports/grpc/channel.hpp"
 #include "transports/http/http.hpp"
 #include "transports/rpc/rpc.hpp"
@@ -29,7 +29,7 @@
 namespace {
 
 using namespace flexi;
-namespace amqp = transports::amqp;
+namespace amqp = queues::rabbitmq;
 namespace asio = boost::asio;
 namespace broker = services::broker;
 namespace grpc = transports::grpc;
@@ -40,7 +40,7 @@ using Clock = std::chrono::steady_clock;
 /// What the servers and the load stand on.
 struct Process {
   explicit Process(unsigned threads) : shards(threads) {}
-  transports::Process view() { return {metrics, readiness, log, shards}; }
+  drivers::wire::Process view() { return {metrics, readiness, log, shards}; }
   runtime::LogSink log{runtime::LogLevel::error, runtime::LogFormat::json};
   runtime::Metrics metrics;
   runtime::Readiness readiness;

@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <random>
 
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "stores/postgres/user_store.hpp"
 
 namespace {
@@ -47,7 +47,7 @@ int main(int argc, char** argv) {
   runtime::LogSink log(runtime::LogLevel::warning, runtime::LogFormat::automatic);
   runtime::Metrics metrics;
   runtime::Shards shards(1);
-  runtime::postgres::Database database({.dsn = argv[1]}, shards.executor(0), log, metrics);
+  drivers::postgres::Database database({.dsn = argv[1]}, shards.executor(0), log, metrics);
   const auto users = stores::postgres::open_user_store(database);
   database.start();
   Load warm{*users, std::chrono::steady_clock::now() + std::chrono::seconds(1), std::atoi(argv[2])};

@@ -1,11 +1,11 @@
 find_package(CLI11 CONFIG REQUIRED)
 find_package(simdjson CONFIG REQUIRED)
 
-flexi_libraries_of(parts transports stores mailers services)
+flexi_libraries_of(parts connectors transports queues stores mailers services)
 flexi_library(flexi_apps
-  SOURCES actions.cpp alerting.cpp all_transports.cpp as_meant.cpp backup.cpp copy.cpp custom_actions.cpp data_directory.cpp delayed_messages.cpp deliveries.cpp endpoints.cpp events_source.cpp example_user.cpp letter_rules.cpp messages.cpp queueing.cpp reload.cpp replicas.cpp serve.cpp service_view.cpp services.cpp settings.cpp settings_page.cpp sources.cpp storage.cpp system_view.cpp try_endpoints.cpp ways.cpp
+  SOURCES server/actions.cpp server/alerting.cpp server/all_transports.cpp config/as_meant.cpp backup/backup.cpp server/copy.cpp server/custom_actions.cpp server/data_directory.cpp server/delayed_messages.cpp server/deliveries.cpp server/endpoints.cpp server/events_source.cpp server/example_user.cpp server/letter_rules.cpp server/messages.cpp server/queueing.cpp config/reload.cpp server/replicas.cpp server/serve.cpp server/service_view.cpp server/services.cpp config/settings.cpp config/settings_page.cpp server/sources.cpp server/storage.cpp server/system_view.cpp server/try_endpoints.cpp server/ways.cpp
           cli/add_copies.cpp cli/add_dead_letters.cpp cli/add_requests.cpp cli/add_settings.cpp cli/add_transfers.cpp cli/add_users.cpp cli/bench.cpp cli/command_line.cpp cli/commands.cpp cli/completion.cpp cli/data_commands.cpp cli/dead_letters.cpp cli/exchange.cpp cli/http_call.cpp cli/local_commands.cpp cli/payload.cpp cli/receipts.cpp cli/remote_users.cpp cli/secret.cpp cli/send.cpp cli/server_commands.cpp cli/status.cpp cli/tail.cpp
-  LINKS flexi_sqlite flexi_policies ${parts}
+  LINKS flexi_pipeline flexi_sqlite flexi_policies ${parts}
   PRIVATE_LINKS CLI11::CLI11 Boost::json simdjson::simdjson)
 target_compile_definitions(flexi_apps PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 
@@ -19,5 +19,5 @@ add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps flexi_allocator)
 set_target_properties(flexiconnect PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-flexi_test(apps_test SOURCES backup_test.cpp custom_actions_test.cpp data_directory_test.cpp letter_rules_test.cpp loop_back_test.cpp settings_test.cpp LINKS flexi_apps)
+flexi_test(apps_test SOURCES backup/backup_test.cpp server/custom_actions_test.cpp server/data_directory_test.cpp server/letter_rules_test.cpp server/loop_back_test.cpp config/settings_test.cpp LINKS flexi_apps)
 flexi_test(transfer_test SOURCES transfer/export_file_test.cpp transfer/transfer_test.cpp LINKS flexi_apps)

@@ -24,6 +24,7 @@ struct LedgerLine {
   std::int64_t in_flight = 0;      ///< queued, spooled, or being handled
   std::int64_t duplicates = 0;     ///< beside the account: the same id again
   std::int64_t redelivered = 0;    ///< beside the account: attempts after the first
+  std::int64_t filtered = 0;       ///< the part of `stored` that `when` left out
 
   /// Above 0: lost. Below 0: counted twice, which messages on their way between two counts are for a moment.
   std::int64_t unaccounted() const { return accepted - stored - dead_lettered - discarded - expired - in_flight; }
@@ -31,6 +32,7 @@ struct LedgerLine {
   LedgerLine& operator+=(const LedgerLine& other) {
     accepted += other.accepted, stored += other.stored, dead_lettered += other.dead_lettered, discarded += other.discarded;
     expired += other.expired, in_flight += other.in_flight, duplicates += other.duplicates, redelivered += other.redelivered;
+    filtered += other.filtered;
     return *this;
   }
 };

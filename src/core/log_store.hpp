@@ -33,7 +33,7 @@ struct TextFilter {
 
 struct LogQuery {
   std::optional<std::string> name{};  ///< exactly this name
-  std::string q{};                    ///< terms that name or data must hold (runtime/search_terms.hpp); empty: all
+  std::string q{};                    ///< terms that name or data must hold (runtime/text/search_terms.hpp); empty: all
   std::optional<Timestamp> since{};   ///< created_at >= since
   std::optional<Timestamp> until{};   ///< created_at < until
   std::optional<TraceId> trace{};     ///< of this trace

@@ -21,6 +21,7 @@ struct Receipt {
     expired,        ///< its caller's deadline passed first
     discarded,      ///< by an operator, or failed and its caller was told so
     unknown,        ///< seen, but what became of it is not kept here
+    filtered,       ///< left out by the action's `when`
   };
 
   MessageId id;
@@ -46,6 +47,7 @@ constexpr std::string_view to_string(Receipt::State state) {
     case Receipt::State::dead_lettered: return "dead_lettered";
     case Receipt::State::expired: return "expired";
     case Receipt::State::discarded: return "discarded";
+    case Receipt::State::filtered: return "filtered";
     case Receipt::State::unknown: return "unknown";
   }
   return "unknown";

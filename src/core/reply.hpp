@@ -29,6 +29,7 @@ struct Reply {
   std::string next{};           ///< cursor of the next page; empty: this is the last
   std::string token{};          ///< of a login: what proves later who logged in; never part of `data`
   bool duplicate = false;       ///< the destination had this message already
+  bool filtered = false;        ///< the action's `when` left it out; not carried by any transport
   std::string way{};            ///< how it went, e.g. "inproc", "amqp"; set by the broker
   std::string remarks{};        ///< what may be a mistake though all was done: "no value for nmae"; printable ASCII
   std::unique_ptr<EventStream> events{};  ///< set by tailing actions only

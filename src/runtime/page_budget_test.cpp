@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::runtime {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "runtime/units.hpp"
+#include "runtime/config/units.hpp"
 
 namespace flexi::runtime {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "core/result.hpp"
-#include "runtime/log_sink.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::runtime {
 

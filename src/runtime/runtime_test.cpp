@@ -4,11 +4,11 @@
 #include <future>
 #include <latch>
 
-#include "runtime/blocking_pool.hpp"
-#include "runtime/metrics.hpp"
-#include "runtime/readiness.hpp"
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/blocking_pool.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/telemetry/metrics.hpp"
+#include "runtime/telemetry/readiness.hpp"
 
 namespace flexi::runtime {
 namespace {

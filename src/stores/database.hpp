@@ -7,8 +7,8 @@
 #include "core/log_store.hpp"
 #include "core/sent_mails.hpp"
 #include "core/user_store.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/metrics.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::stores {
 

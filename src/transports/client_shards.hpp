@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/transport.hpp"
-#include "runtime/completion.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::transports {
 

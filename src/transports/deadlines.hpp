@@ -5,7 +5,7 @@
 #include <chrono>
 #include <memory>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 
 namespace flexi::transports {
 

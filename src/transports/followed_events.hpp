@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/event_buffer.hpp"
+#include "runtime/async/event_buffer.hpp"
 
 namespace flexi::transports {
 

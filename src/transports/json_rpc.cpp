@@ -2,8 +2,9 @@
 #include "transports/json_rpc.hpp"
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "transports/json_codec.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::json_rpc {
 

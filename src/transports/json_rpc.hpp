@@ -5,7 +5,8 @@
 #include <string_view>
 
 #include "core/transport.hpp"
-#include "transports/admission.hpp"
+#include "drivers/wire/admission.hpp"
+#include "transports/driver_names.hpp"
 
 // Calls as JSON-RPC 2.0, one message each; docs/websocket.md says what stands where. Any thread.
 // Source: https://www.jsonrpc.org/specification

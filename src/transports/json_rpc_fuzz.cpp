@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cstdlib>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "transports/json_rpc.hpp"
 
 namespace {

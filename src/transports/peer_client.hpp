@@ -5,8 +5,9 @@
 #include <memory>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/address.hpp"
-#include "transports/ingress.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/peer_connection.hpp"
 
 namespace flexi::transports {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "core/handler.hpp"
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/deadlines.hpp"
 #include "transports/peer_options.hpp"
 

@@ -6,8 +6,8 @@
 #include <map>
 
 #include "core/handler.hpp"
-#include "runtime/task_scope.hpp"
-#include "runtime/unique_function.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/async/unique_function.hpp"
 
 namespace flexi::transports {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "transports/grpc/channel.hpp"
 
 namespace flexi::grpc_tests {

@@ -5,8 +5,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "runtime/completion.hpp"
-#include "runtime/json.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::grpc_tests {
 

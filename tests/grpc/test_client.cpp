@@ -5,11 +5,11 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "drivers/wire/json_codec.hpp"
 #include "interop_cases.hpp"
-#include "runtime/json.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/text/json.hpp"
 #include "transports/grpc/channel.hpp"
-#include "transports/json_codec.hpp"
 
 namespace core = flexi::core;
 namespace grpc_wire = flexi::transports::grpc;
@@ -29,7 +29,7 @@ void print(JsonWriter& json) { std::cout << json.end_object().take() << std::end
 boost::asio::awaitable<void> call(core::Client* client, const CallArguments* arguments) {
   core::Request request;
   request.action = arguments->action;
-  auto payload = flexi::transports::payload_from_json(request.action, arguments->json);
+  auto payload = flexi::drivers::wire::payload_from_json(request.action, arguments->json);
   if (!payload) {
     std::cerr << payload.error().message << "\n";
     co_return;
@@ -104,7 +104,7 @@ int main(int argc, char** argv) {
   flexi::runtime::Metrics metrics;
   flexi::runtime::Readiness readiness;
   flexi::runtime::Shards shards(1);
-  const flexi::transports::Process process{metrics, readiness, log, shards, token};
+  const flexi::drivers::wire::Process process{metrics, readiness, log, shards, token};
   int code = 0;
   if (*call_command) {
     auto client = grpc_wire::connect(options, process, endpoint);

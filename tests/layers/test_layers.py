@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tree is the architecture: apps → {transports, stores, mailers, services} → runtime → core, siblings apart."""
+"""The tree is the architecture: apps → {pipeline, connectors, transports, queues, stores, mailers, services} → drivers → runtime → core, siblings apart."""
 import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LEVEL = {"core": 0, "runtime": 1, "transports": 2, "stores": 2, "mailers": 2, "services": 2, "apps": 3}
+LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "pipeline": 3, "connectors": 3, "transports": 3, "queues": 3, "stores": 3, "mailers": 3, "services": 3, "apps": 4}
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
-DRIVERS = {"mongoc/mongoc.h": {"stores/mongo"}, "bson/bson.h": {"stores/mongo"}, "sqlite3.h": {"runtime/sqlite", "stores/sqlite"},
-           "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/unicode.cpp", "runtime/search_terms"}, "crypt.h": {"services/authentication"},
+DRIVERS = {"mongoc/mongoc.h": {"stores/mongo"}, "bson/bson.h": {"stores/mongo"}, "sqlite3.h": {"drivers/sqlite", "stores/sqlite"},
+           "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
-           "cctz/time_zone.h": {"transports/cron"}, "cctz/civil_time.h": {"transports/cron"},
+           "cctz/time_zone.h": {"connectors/cron"}, "cctz/civil_time.h": {"connectors/cron"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
-           "librdkafka/rdkafka.h": {"transports/kafka"}, "nats/nats.h": {"transports/nats"}, "hiredis/hiredis.h": {"transports/redis"}, "mosquitto.h": {"transports/mqtt"}}
+           "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "hiredis/hiredis.h": {"connectors/redis"}, "mosquitto.h": {"connectors/mqtt"}}
 
 
 def sources():
@@ -37,8 +37,8 @@ def test_includes_point_one_way():
             target, target_folder = room(included)
             if target not in LEVEL or not (ROOT / "src" / included).exists():
                 continue  # generated
-            sibling = LEVEL[target] == 2 and LEVEL[layer] == 2 and (target, target_folder) != (layer, folder) and target_folder
-            own_layer = LEVEL[target] == 2 and LEVEL[layer] == 2 and target != layer
+            sibling = LEVEL[target] == 3 and LEVEL[layer] == 3 and (target, target_folder) != (layer, folder) and target_folder
+            own_layer = LEVEL[target] == 3 and LEVEL[layer] == 3 and target != layer
             if LEVEL[target] > LEVEL[layer] or sibling or own_layer:
                 wrong.append(f"{where} includes {included}")
     assert not wrong, "\n".join(wrong)
@@ -68,22 +68,25 @@ def test_coroutines_are_never_detached():
 
 # Folders that no conformance suite runs over, each with its reason. The list may only shrink.
 NO_CONFORMANCE = {
-    "transports/cron": "nobody can put a message into a clock: cron_test has one of its own, tests/endpoints/test_cron.py the machine's",
-    "transports/spool": "a Client in front of another queue and no Server, so it is no Transport: spool_test and spool_crash_test hold its guarantees",
+    "connectors/cron": "nobody can put a message into a clock: cron_test has one of its own, tests/endpoints/test_cron.py the machine's",
+    "queues/spool": "a Client in front of another queue and no Server, so it is no Transport: spool_test and spool_crash_test hold its guarantees",
 }
 
 
 def conforms(folder):
     """Whether the adapter in this folder is listed where its conformance suite looks."""
     kind, name = folder.split("/")
-    if kind == "transports":
+    if kind == "connectors":
         # A source or destination has a suite of its own, over real servers.
-        return (ROOT / f"tests/endpoints/{name}_system.py").exists() or f'{{"{name}", ' in (ROOT / "tests/conformance/transports/all_transports.cpp").read_text().split("all_transports_under_test()", 1)[1]
+        return (ROOT / f"tests/endpoints/{name}_system.py").exists()
+    if kind in ("transports", "queues"):
+        name = {"embedded": "queue", "rabbitmq": "amqp"}.get(name, name)
+        return f'{{"{name}", ' in (ROOT / "tests/conformance/transports/all_transports.cpp").read_text().split("all_transports_under_test()", 1)[1]
     return any(f'#include "{folder}/' in file.read_text() for suite in ("stores", "mailers") for file in (ROOT / "tests/conformance" / suite).glob("*.cpp"))
 
 
 def test_every_adapter_is_under_a_conformance_suite_or_says_why_not():
-    folders = {f"{kind}/{path.parent.name}" for kind in ("transports", "stores", "mailers") for path in (ROOT / "src" / kind).glob("*/CMakeLists.txt")}
+    folders = {f"{kind}/{path.parent.name}" for kind in ("connectors", "transports", "queues", "stores", "mailers") for path in (ROOT / "src" / kind).glob("*/CMakeLists.txt")}
     assert len(folders) >= 9
     missing = sorted(folder for folder in folders if not conforms(folder) and folder not in NO_CONFORMANCE)
     assert not missing, f"list them in tests/conformance/*/all_*.cpp, or say why not in NO_CONFORMANCE: {missing}"

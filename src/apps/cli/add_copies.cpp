@@ -6,10 +6,10 @@
 #include <sstream>
 
 #include "apps/cli/commands.hpp"
-#include "apps/copy.hpp"
-#include "runtime/typed_values.hpp"
-#include "transports/content.hpp"
-#include "transports/shape.hpp"
+#include "apps/server/copy.hpp"
+#include "drivers/wire/content.hpp"
+#include "pipeline/shape.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::apps::cli {
 
@@ -73,8 +73,8 @@ int try_action(const Settings& settings, const std::string& action, const std::s
   else if (std::ifstream in(file, std::ios::binary); !(text << in.rdbuf())) return refuse(file + " can't be read, or is empty");
   core::Request request{.id = core::MessageId::generate(),
                         .action = action,
-                        .payload = transports::payload_of({.bytes = std::string(runtime::trimmed(text.str()))})};
-  auto shape = transports::Shape::make(found->second.when, found->second.shape);
+                        .payload = drivers::wire::payload_of({.bytes = std::string(runtime::trimmed(text.str()))})};
+  auto shape = pipeline::Shape::make(found->second.when, found->second.shape);
   auto payload = shape ? shape.value()->apply(request) : core::Result<std::optional<core::Json>>(shape.error());
   if (!payload) return refuse(payload.error().message);
   if (!payload.value()) return refuse("it is left out: `when` is not true");

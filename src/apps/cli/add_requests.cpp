@@ -2,7 +2,7 @@
 #include "apps/cli/commands.hpp"
 #include "core/request.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/moment.hpp"
+#include "runtime/text/moment.hpp"
 
 namespace flexi::apps::cli {
 

@@ -4,8 +4,8 @@
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/completion.hpp"
-#include "apps/settings_page.hpp"
-#include "apps/try_endpoints.hpp"
+#include "apps/config/settings_page.hpp"
+#include "apps/server/try_endpoints.hpp"
 #include "services/mail/mail_templates.hpp"
 
 namespace flexi::apps::cli {

@@ -7,7 +7,7 @@
 #include <span>
 
 #include "apps/cli/commands.hpp"
-#include "apps/serve.hpp"
+#include "apps/server/serve.hpp"
 
 #ifndef FLEXI_VERSION
 #error "the build names the version"

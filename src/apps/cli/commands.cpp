@@ -4,9 +4,9 @@
 #include <iostream>
 
 #include "apps/cli/exchange.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/config/units.hpp"
 #include "runtime/net/tls.hpp"
-#include "runtime/typed_values.hpp"
-#include "runtime/units.hpp"
 
 namespace flexi::apps::cli {
 

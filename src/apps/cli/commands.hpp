@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/cli/client_commands.hpp"
-#include "apps/settings.hpp"
+#include "apps/config/settings.hpp"
 
 namespace flexi::apps::cli {
 

@@ -7,7 +7,7 @@
 #include <iostream>
 #include <optional>
 
-#include "apps/backup.hpp"
+#include "apps/backup/backup.hpp"
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/progress.hpp"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/settings.hpp"
+#include "apps/config/settings.hpp"
 
 namespace flexi::apps::cli {
 

@@ -6,8 +6,8 @@
 
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/secret.hpp"
-#include "apps/storage.hpp"
-#include "runtime/json.hpp"
+#include "apps/server/storage.hpp"
+#include "runtime/text/json.hpp"
 #include "services/authentication/authentication_service.hpp"
 #include "services/authentication/user_administration.hpp"
 

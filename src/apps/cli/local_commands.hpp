@@ -4,7 +4,7 @@
 #include <string>
 
 #include "apps/cli/client_commands.hpp"
-#include "apps/settings.hpp"
+#include "apps/config/settings.hpp"
 
 namespace flexi::apps::cli {
 

@@ -10,9 +10,9 @@
 
 #include "apps/cli/secret.hpp"
 #include "core/request.hpp"
-#include "runtime/json.hpp"
-#include "runtime/json_fault.hpp"
-#include "runtime/text_file.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_fault.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps::cli {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "apps/data_directory.hpp"
+#include "apps/server/data_directory.hpp"
 
 namespace flexi::apps::cli {
 

@@ -6,8 +6,8 @@
 
 #include <iostream>
 
-#include "runtime/text_file.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps::cli {
 

@@ -7,7 +7,7 @@
 
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/config/spelling.hpp"
 
 namespace flexi::apps::cli {
 

@@ -11,7 +11,7 @@
 #include "apps/cli/exchange.hpp"
 #include "core/request.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/moment.hpp"
+#include "runtime/text/moment.hpp"
 
 namespace flexi::apps::cli {
 

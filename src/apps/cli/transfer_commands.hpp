@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/settings.hpp"
+#include "apps/config/settings.hpp"
 
 namespace flexi::apps::cli {
 

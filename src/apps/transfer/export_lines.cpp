@@ -7,9 +7,9 @@
 #include <cstdlib>
 
 #include "core/timestamp.hpp"
-#include "runtime/hex.hpp"
-#include "runtime/json.hpp"
-#include "runtime/json_fault.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_fault.hpp"
 
 namespace flexi::apps::transfer {
 

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "apps/transfer/export_lines.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::apps::transfer {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "core/result.hpp"
-#include "runtime/text_file.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps::transfer {
 

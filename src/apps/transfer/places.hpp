@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/settings.hpp"
-#include "apps/storage.hpp"
+#include "apps/config/settings.hpp"
+#include "apps/server/storage.hpp"
 #include "apps/transfer/transfer.hpp"
 
 namespace flexi::apps::transfer {

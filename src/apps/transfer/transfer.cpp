@@ -4,7 +4,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "apps/transfer/twins.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/authentication/foreign_hashes.hpp"
 
 namespace flexi::apps::transfer {

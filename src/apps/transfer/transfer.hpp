@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "apps/data_directory.hpp"
+#include "apps/server/data_directory.hpp"
 #include "apps/transfer/export_file.hpp"
-#include "runtime/log_sink.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::apps::transfer {
 

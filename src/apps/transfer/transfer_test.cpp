@@ -9,7 +9,7 @@
 
 #include "apps/transfer/places.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "tests/support/folder_test.hpp"
 
 namespace flexi::apps::transfer {

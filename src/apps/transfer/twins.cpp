@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/transfer/twins.hpp"
 
-#include "runtime/unicode.hpp"
+#include "runtime/text/unicode.hpp"
 
 namespace flexi::apps::transfer {
 

@@ -8,14 +8,14 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/lines.hpp"
+#include "drivers/sqlite/queries.hpp"
 #include "runtime/page_budget.hpp"
-#include "runtime/sqlite/queries.hpp"
+#include "runtime/text/lines.hpp"
 
 namespace flexi::mailers::mailbox {
 
 using core::awaitable, core::CallContext, core::RenderedMail, core::Result;
-using runtime::sqlite::Acceptance, runtime::sqlite::Atomicity, runtime::sqlite::Connection, runtime::sqlite::LedgerBook, runtime::sqlite::Migration;
+using drivers::sqlite::Acceptance, drivers::sqlite::Atomicity, drivers::sqlite::Connection, drivers::sqlite::LedgerBook, drivers::sqlite::Migration;
 
 namespace {
 
@@ -57,8 +57,8 @@ constexpr Migration kMigrations[] = {{1, R"(
 
 Acceptance acceptance_of(const RenderedMail& mail) { return {mail.via, core::to_unix_micros(mail.created_at)}; }
 
-runtime::sqlite::AcceptedBy accepted_by(const RenderedMail& mail) {
-  return mail.published ? runtime::sqlite::AcceptedBy::publisher : runtime::sqlite::AcceptedBy::store;
+drivers::sqlite::AcceptedBy accepted_by(const RenderedMail& mail) {
+  return mail.published ? drivers::sqlite::AcceptedBy::publisher : drivers::sqlite::AcceptedBy::store;
 }
 
 std::string_view bytes_of(const core::TraceId& id) { return {reinterpret_cast<const char*>(id.data()), id.size()}; }
@@ -147,7 +147,7 @@ core::Result<core::Delivered> store(Connection& connection, const RenderedMail& 
 }
 
 /// Columns id, created_at, sender, recipients, subject.
-core::Result<RenderedMail> read_summary(const runtime::sqlite::Statement& row) {
+core::Result<RenderedMail> read_summary(const drivers::sqlite::Statement& row) {
   RenderedMail mail;
   FLEXI_TRY(mail.id, core::MessageId::parse(row.text_view(0)));
   mail.created_at = core::from_unix_micros(row.integer(1));
@@ -181,7 +181,7 @@ core::Result<core::MailPage> read_page(Connection& connection, Position after, u
 
 }  // namespace
 
-core::Result<std::unique_ptr<SqliteMailbox>> SqliteMailbox::open(runtime::sqlite::Database& database, LedgerBook* book) {
+core::Result<std::unique_ptr<SqliteMailbox>> SqliteMailbox::open(drivers::sqlite::Database& database, LedgerBook* book) {
   FLEXI_TRY(database.migrate("mailbox", kMigrations));
   return std::unique_ptr<SqliteMailbox>(new SqliteMailbox(database, book));
 }

@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "core/mailer.hpp"
-#include "runtime/options.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "drivers/sqlite/ledger_book.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/retention_guard.hpp"
-#include "runtime/sqlite/database.hpp"
-#include "runtime/sqlite/ledger_book.hpp"
 
 namespace flexi::mailers::mailbox {
 
@@ -30,13 +30,13 @@ class MailboxUpkeep {
  public:
   /// @param guard  asked before a mail is removed, and told how many were; none: retention asks nobody
   explicit MailboxUpkeep(MailboxOptions options, runtime::RetentionGuard* guard = nullptr) : options_(options), guard_(guard) {}
-  bool purge_some(runtime::sqlite::Connection& connection) const;
-  bool operator()(runtime::sqlite::Connection& connection) const { return purge_some(connection); }
+  bool purge_some(drivers::sqlite::Connection& connection) const;
+  bool operator()(drivers::sqlite::Connection& connection) const { return purge_some(connection); }
 
  private:
-  core::Result<int> purge(runtime::sqlite::Connection& connection) const;
-  core::Result<int> remove_mails(runtime::sqlite::Connection& connection) const;
-  core::Result<runtime::Removal> removal(runtime::sqlite::Connection& connection) const;
+  core::Result<int> purge(drivers::sqlite::Connection& connection) const;
+  core::Result<int> remove_mails(drivers::sqlite::Connection& connection) const;
+  core::Result<runtime::Removal> removal(drivers::sqlite::Connection& connection) const;
   MailboxOptions options_;
   runtime::RetentionGuard* guard_;
 };
@@ -49,7 +49,7 @@ class SqliteMailbox final : public core::Mailer, public core::Mailbox {
   /// Brings the tables up to date.
   /// @param book counts what is delivered here; none: nothing is counted
   /// @return unavailable where the file can't be written; conflict where a newer program wrote it
-  static core::Result<std::unique_ptr<SqliteMailbox>> open(runtime::sqlite::Database& database, runtime::sqlite::LedgerBook* book = nullptr);
+  static core::Result<std::unique_ptr<SqliteMailbox>> open(drivers::sqlite::Database& database, drivers::sqlite::LedgerBook* book = nullptr);
 
   core::awaitable<core::Result<core::Delivered>> deliver(core::RenderedMail mail, core::CallContext context) override;
   core::awaitable<core::Result<core::MailPage>> list(unsigned limit, std::string cursor, core::CallContext context) override;
@@ -58,9 +58,9 @@ class SqliteMailbox final : public core::Mailer, public core::Mailbox {
   core::awaitable<core::Result<core::KnownIds>> known(std::vector<core::MessageId> ids, core::CallContext context) override;
 
  private:
-  SqliteMailbox(runtime::sqlite::Database& database, runtime::sqlite::LedgerBook* book) : database_(database), book_(book) {}
-  runtime::sqlite::Database& database_;
-  runtime::sqlite::LedgerBook* book_;
+  SqliteMailbox(drivers::sqlite::Database& database, drivers::sqlite::LedgerBook* book) : database_(database), book_(book) {}
+  drivers::sqlite::Database& database_;
+  drivers::sqlite::LedgerBook* book_;
 };
 
 }  // namespace flexi::mailers::mailbox

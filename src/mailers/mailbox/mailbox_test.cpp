@@ -7,7 +7,7 @@
 #include <set>
 
 #include "core/timestamp.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::mailers::mailbox {
 namespace {
@@ -32,7 +32,7 @@ class MailboxTest : public testing::Test {
   void open() {
     mailbox_.reset();
     database_.reset();
-    auto database = runtime::sqlite::Database::open({.path = folder_ + "/m.db"}, runtime::LogSink::none(), metrics_);
+    auto database = drivers::sqlite::Database::open({.path = folder_ + "/m.db"}, runtime::LogSink::none(), metrics_);
     ASSERT_TRUE(database);
     database_ = std::move(database).value();
     auto mailbox = SqliteMailbox::open(*database_);
@@ -78,7 +78,7 @@ class MailboxTest : public testing::Test {
   std::string folder_;
   runtime::Metrics metrics_;
   runtime::Shards shards_{1};
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<SqliteMailbox> mailbox_;
 };
 
@@ -107,7 +107,7 @@ TEST_F(MailboxTest, SaysWhichIdsItHasOrHasHad) {
 }
 
 TEST_F(MailboxTest, KeepsTraceAndHopsAndCountsWhatItStored) {
-  auto book = std::move(runtime::sqlite::LedgerBook::open(*database_).value());
+  auto book = std::move(drivers::sqlite::LedgerBook::open(*database_).value());
   auto counted = std::move(SqliteMailbox::open(*database_, book.get()).value());
   auto traced = mail("traced");
   traced.trace_id = core::TraceContext::begin().trace_id;

@@ -6,7 +6,7 @@
 
 namespace flexi::mailers::mailbox {
 
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 
 namespace {
 

@@ -14,8 +14,8 @@
 #include <set>
 #include <utility>
 
-#include "runtime/completion.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/task_scope.hpp"
 
 namespace flexi::mailers::once {
 

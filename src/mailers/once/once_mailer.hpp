@@ -9,8 +9,8 @@
 #include "core/mailer.hpp"
 #include "core/sent_mails.hpp"
 #include "mailers/once/waiting_mails.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/metrics.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::mailers::once {
 

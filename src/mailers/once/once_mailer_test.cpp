@@ -12,7 +12,7 @@
 #include <future>
 #include <map>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::mailers::once {
 namespace {

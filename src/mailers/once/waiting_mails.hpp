@@ -4,7 +4,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "mailers/once/held_sender.hpp"
-#include "runtime/log_sink.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::mailers::once {
 

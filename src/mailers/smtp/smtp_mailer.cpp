@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "mailers/smtp/smtp_session.hpp"
-#include "runtime/blocking_pool.hpp"
+#include "runtime/async/blocking_pool.hpp"
 
 namespace flexi::mailers::smtp {
 

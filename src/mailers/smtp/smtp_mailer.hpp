@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/mailer.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::mailers::smtp {
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "mailers/smtp/smtp_mailer.hpp"
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 namespace flexi::mailers::smtp {
 namespace {

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "mailers/smtp/smtp_session.hpp"
-#include "runtime/blocking_pool.hpp"
+#include "runtime/async/blocking_pool.hpp"
 
 namespace flexi::mailers::smtp {
 

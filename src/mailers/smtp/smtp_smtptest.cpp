@@ -7,7 +7,7 @@
 #include "mailers/smtp/smtp_mailer.hpp"
 #include "mailers/smtp/smtp_probe.hpp"
 #include "mailers/smtp/smtp_test_server.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::mailers::smtp {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 #ifndef SMTP_SERVER_SCRIPT  // the build's; else from the project's folder
 #define SMTP_SERVER_SCRIPT "src/mailers/smtp/smtp_test_server.py"

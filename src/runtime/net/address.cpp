@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "runtime/url_login.hpp"
+#include "runtime/text/url_login.hpp"
 
 namespace flexi::runtime::net {
 

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "core/reply.hpp"
-#include "runtime/net/address_health.hpp"
-#include "runtime/completion.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/net/address.hpp"
-#include "runtime/options.hpp"
+#include "runtime/net/address_health.hpp"
 
 namespace flexi::runtime::net {
 

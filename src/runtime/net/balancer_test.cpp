@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::runtime::net {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/result.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::runtime::net {
 

@@ -11,10 +11,10 @@
 #include <string>
 
 #include "core/transport.hpp"
-#include "runtime/metrics.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::runtime::net {
 

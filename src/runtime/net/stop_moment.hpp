@@ -8,7 +8,7 @@
 #include <future>
 
 #include "core/transport.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::runtime::net {
 

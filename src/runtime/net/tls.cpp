@@ -12,7 +12,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "runtime/base64.hpp"
+#include "runtime/text/base64.hpp"
 
 namespace flexi::runtime::net {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "core/result.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 struct ssl_ctx_st;
 struct x509_st;

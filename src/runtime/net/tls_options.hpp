@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::runtime::net {
 

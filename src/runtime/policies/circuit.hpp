@@ -5,7 +5,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/policies/clock.hpp"
 
 namespace flexi::runtime::policies {

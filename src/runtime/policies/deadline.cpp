@@ -9,7 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <optional>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 #include "runtime/policies/clock.hpp"
 
 namespace flexi::runtime::policies {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 
 namespace flexi::runtime::policies {
 

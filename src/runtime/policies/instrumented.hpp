@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/metrics.hpp"
 #include "runtime/policies/clock.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::runtime::policies {
 

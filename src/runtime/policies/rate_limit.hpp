@@ -8,7 +8,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/policies/clock.hpp"
 
 namespace flexi::runtime::policies {

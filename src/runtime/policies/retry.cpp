@@ -9,7 +9,7 @@
 #include <optional>
 #include <random>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 
 namespace flexi::runtime::policies {
 

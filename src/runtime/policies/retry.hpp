@@ -4,7 +4,7 @@
 #include <atomic>
 #include <functional>
 
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/policies/clock.hpp"
 
 namespace flexi::runtime::policies {

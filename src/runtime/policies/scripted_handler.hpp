@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 #include "runtime/policies/clock.hpp"
 
 // For tests only: a handler that answers as it is told, and a loop to run a test's coroutine on.

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "core/error.hpp"
-#include "runtime/metrics.hpp"
 #include "runtime/policies/clock.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::runtime::policies {
 

@@ -7,7 +7,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "services/alerts/alert_form.hpp"
 
 namespace flexi::services::alerts {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/handler.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/alerts/alert_board.hpp"
 
 namespace flexi::services::alerts {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "runtime/units.hpp"
+#include "runtime/config/units.hpp"
 
 namespace flexi::services::alerts {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "services/authentication/password_hasher.hpp"
 #include "services/authentication/password_policy.hpp"
 #include "stores/sqlite/user_store.hpp"
@@ -32,7 +32,7 @@ class Fixture {
   PasswordPolicy policy{8};
 
   Fixture() {
-    auto opened = runtime::sqlite::Database::open({.path = (folder_.path / "users.db").string()}, runtime::LogSink::none(), metrics);
+    auto opened = drivers::sqlite::Database::open({.path = (folder_.path / "users.db").string()}, runtime::LogSink::none(), metrics);
     if (!opened) throw std::runtime_error(opened.error().message);
     database_ = std::move(opened.value());
     users_ = std::move(stores::sqlite::open_user_store(*database_, runtime::LogSink::none()).value());
@@ -60,7 +60,7 @@ class Fixture {
   }
 
  private:
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<core::UserStore> users_;
 };
 

@@ -9,8 +9,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 
-#include "runtime/json.hpp"
-#include "runtime/unicode.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/unicode.hpp"
 #include "services/authentication/account_rules.hpp"
 #include "services/authentication/foreign_hashes.hpp"
 #include "services/authentication/password_spellings.hpp"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/user_store.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 #include "services/authentication/lockout.hpp"
 #include "services/authentication/password_hasher.hpp"
 #include "services/authentication/tokens.hpp"

@@ -9,8 +9,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "runtime/json.hpp"
-#include "runtime/unicode.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/unicode.hpp"
 #include "services/authentication/authentication_fixture.hpp"
 #include "services/authentication/user_administration.hpp"
 

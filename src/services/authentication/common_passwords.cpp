@@ -4,7 +4,7 @@
 #include <iterator>
 #include <string>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "services/authentication/password_policy.hpp"
 
 namespace flexi::services::authentication {

@@ -8,7 +8,7 @@
 #include <charconv>
 #include <iterator>
 
-#include "runtime/base64.hpp"
+#include "runtime/text/base64.hpp"
 
 namespace flexi::services::authentication {
 

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <vector>
 
-#include "runtime/base64.hpp"
-#include "runtime/json.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/json.hpp"
 #include "services/authentication/argon2id.hpp"
 #include "services/authentication/bcrypt.hpp"
 #include "services/authentication/derived_hash.hpp"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "services/authentication/password_hasher.hpp"
 
 namespace flexi::services::authentication {

@@ -12,8 +12,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "runtime/metrics.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::services::authentication {
 

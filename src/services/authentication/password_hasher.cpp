@@ -13,7 +13,7 @@
 #include <mutex>
 #include <thread>
 
-#include "runtime/hex.hpp"
+#include "runtime/text/hex.hpp"
 #include "services/authentication/bcrypt.hpp"
 #include "services/authentication/derived_hash.hpp"
 #include "services/authentication/foreign_hashes.hpp"

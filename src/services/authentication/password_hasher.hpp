@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "core/handler.hpp"
-#include "runtime/blocking_pool.hpp"
-#include "runtime/metrics.hpp"
-#include "runtime/options.hpp"
+#include "runtime/async/blocking_pool.hpp"
+#include "runtime/config/options.hpp"
+#include "runtime/telemetry/metrics.hpp"
 #include "services/authentication/argon2id.hpp"
 
 namespace flexi::services::authentication {

@@ -7,8 +7,8 @@
 
 #include <thread>
 
-#include "runtime/shards.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/authentication/bcrypt.hpp"
 
 namespace flexi::services::authentication {

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "runtime/text_file.hpp"
-#include "runtime/typed_values.hpp"
-#include "runtime/unicode.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/text_file.hpp"
+#include "runtime/text/unicode.hpp"
 #include "services/authentication/account_rules.hpp"
 
 namespace flexi::services::authentication {

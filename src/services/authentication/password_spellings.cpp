@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "runtime/unicode.hpp"
+#include "runtime/text/unicode.hpp"
 #include "services/authentication/password_hasher.hpp"
 
 namespace flexi::services::authentication {

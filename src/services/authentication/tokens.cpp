@@ -14,8 +14,8 @@
 #include <cstring>
 
 #include "core/random.hpp"
-#include "runtime/hex.hpp"
-#include "runtime/text_file.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::services::authentication {
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::authentication {
 

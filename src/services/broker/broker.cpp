@@ -4,8 +4,8 @@
 #include <set>
 #include <stdexcept>
 
-#include "runtime/completion.hpp"
-#include "runtime/spelling.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/config/spelling.hpp"
 #include "services/broker/payload_digest.hpp"
 #include "services/broker/payload_size.hpp"
 #include "services/broker/route.hpp"

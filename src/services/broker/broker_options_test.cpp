@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 namespace flexi::services::broker {
 namespace {

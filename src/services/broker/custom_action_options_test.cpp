@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/config.hpp"
+#include "runtime/config/config.hpp"
 
 namespace flexi::services::broker {
 namespace {

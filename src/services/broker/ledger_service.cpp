@@ -8,7 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <set>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::broker {
 

@@ -11,8 +11,8 @@
 
 #include "core/ledger.hpp"
 #include "core/receipt.hpp"
-#include "runtime/metrics.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/telemetry/metrics.hpp"
 
 namespace flexi::services::broker {
 

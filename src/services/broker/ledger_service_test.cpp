@@ -5,7 +5,7 @@
 
 #include <future>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "services/broker/broker_fixture.hpp"
 #include "services/broker/remote_sources.hpp"
 

@@ -11,8 +11,8 @@
 #include <map>
 #include <unordered_set>
 
-#include "runtime/completion.hpp"
-#include "runtime/json.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::broker {
 

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "core/handler.hpp"
-#include "runtime/event_buffer.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/event_buffer.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/broker/replica.hpp"
 
 namespace flexi::services::broker {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/metrics.hpp"
+#include "runtime/telemetry/metrics.hpp"
 #include "services/broker/broker.hpp"
 #include "services/broker/broker_options.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::broker {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/broker/payload_size.hpp"
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::broker {
 

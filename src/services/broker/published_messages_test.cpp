@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "services/broker/broker_fixture.hpp"
 
 namespace flexi::services::broker {

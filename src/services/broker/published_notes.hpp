@@ -4,7 +4,7 @@
 #include <atomic>
 #include <list>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/broker/published_ports.hpp"
 
 namespace flexi::services::broker {

@@ -10,8 +10,8 @@
 #include "core/dead_letters.hpp"
 #include "core/handler.hpp"
 #include "core/published_store.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/metrics.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "runtime/telemetry/metrics.hpp"
 #include "services/broker/queue_watch.hpp"
 
 namespace flexi::services::broker {

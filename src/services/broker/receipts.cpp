@@ -2,9 +2,9 @@
 #include "services/broker/receipts.hpp"
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/refused_json.hpp"
-#include "runtime/trace_json.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/refused_json.hpp"
+#include "runtime/text/trace_json.hpp"
 
 namespace flexi::services::broker {
 
@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds kSourceTime(2000);
 /// The order of precedence, see ReceiptService.
 int rank(Receipt::State state) {
   switch (state) {
-    case Receipt::State::stored: return 0;
+    case Receipt::State::stored:
+    case Receipt::State::filtered: return 0;
     case Receipt::State::queued: return 1;
     case Receipt::State::spooled: return 2;
     case Receipt::State::dead_lettered: return 3;

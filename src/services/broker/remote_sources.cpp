@@ -6,9 +6,9 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/known_ids_json.hpp"
-#include "runtime/refused_json.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/known_ids_json.hpp"
+#include "runtime/text/refused_json.hpp"
 #include "services/broker/receipts.hpp"
 
 namespace flexi::services::broker {

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::services::broker {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::broker {
 

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "services/broker/broker_fixture.hpp"
 
 namespace flexi::services::broker {

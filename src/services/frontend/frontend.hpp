@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::services::frontend {
 

@@ -8,7 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <list>
 
-#include "runtime/event_buffer.hpp"
+#include "runtime/async/event_buffer.hpp"
 
 namespace flexi::services::lab {
 

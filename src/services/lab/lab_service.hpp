@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "core/handler.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "services/lab/lane.hpp"
 
 namespace flexi::services::lab {

@@ -10,7 +10,7 @@
 #include <map>
 #include <set>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::services::lab {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "core/call_context.hpp"
-#include "runtime/buckets.hpp"
-#include "runtime/json.hpp"
 #include "runtime/policies/clock.hpp"
+#include "runtime/telemetry/buckets.hpp"
+#include "runtime/text/json.hpp"
 #include "services/lab/plan.hpp"
 
 namespace flexi::services::lab {

@@ -7,7 +7,7 @@
 
 #include "core/request.hpp"
 #include "core/result.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::services::lab {
 

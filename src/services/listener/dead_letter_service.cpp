@@ -2,9 +2,9 @@
 #include "services/listener/dead_letter_service.hpp"
 
 #include "core/timestamp.hpp"
-#include "runtime/base64.hpp"
-#include "runtime/json.hpp"
-#include "runtime/moment.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/moment.hpp"
 
 namespace flexi::services::listener {
 

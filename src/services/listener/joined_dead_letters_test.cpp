@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::services::listener {
 namespace {

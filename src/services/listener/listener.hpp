@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/handler.hpp"
-#include "runtime/log_sink.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::services::listener {
 

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/json.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/text/json.hpp"
 #include "services/listener/dead_letter_service.hpp"
 
 namespace flexi::services::listener {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/search_terms.hpp"
-#include "runtime/trace_json.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/search_terms.hpp"
+#include "runtime/text/trace_json.hpp"
 
 namespace flexi::services::logger {
 

@@ -9,7 +9,7 @@
 
 #include "core/handler.hpp"
 #include "core/log_store.hpp"
-#include "runtime/event_buffer.hpp"
+#include "runtime/async/event_buffer.hpp"
 
 namespace flexi::services::logger {
 

@@ -8,7 +8,7 @@
 #include <future>
 #include <thread>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::services::logger {
 namespace {

@@ -4,11 +4,11 @@
 #include <simdjson.h>
 
 #include "core/hops.hpp"
-#include "runtime/json.hpp"
-#include "runtime/known_ids_json.hpp"
-#include "runtime/moment.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/page_budget.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/known_ids_json.hpp"
+#include "runtime/text/moment.hpp"
 
 namespace flexi::services::logger {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/log_store.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 #include "services/logger/log_hub.hpp"
 
 namespace flexi::services::logger {

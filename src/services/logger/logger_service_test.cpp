@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "stores/sqlite/store_fixture.hpp"
 
 namespace flexi::services::logger {

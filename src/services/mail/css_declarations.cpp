@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::services::mail {
 

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <span>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "services/mail/css_declarations.hpp"
 #include "services/mail/css_name.hpp"
 

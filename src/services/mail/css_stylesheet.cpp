@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::services::mail {
 

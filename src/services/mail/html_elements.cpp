@@ -11,7 +11,7 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 
 
 namespace flexi::services::mail {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/known_ids_json.hpp"
-#include "runtime/refused_json.hpp"
-#include "runtime/trace_json.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/known_ids_json.hpp"
+#include "runtime/text/refused_json.hpp"
+#include "runtime/text/trace_json.hpp"
 #include "services/mail/mail_service.hpp"
 #include "services/mail/mime_reader.hpp"
 

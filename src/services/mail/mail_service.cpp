@@ -8,10 +8,10 @@
 #include <boost/asio/this_coro.hpp>
 #include <set>
 
-#include "runtime/json.hpp"
-#include "runtime/refused_json.hpp"
-#include "runtime/unicode.hpp"
 #include "core/hops.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/refused_json.hpp"
+#include "runtime/text/unicode.hpp"
 #include "services/mail/mime_composer.hpp"
 #include "services/mail/template_data.hpp"
 

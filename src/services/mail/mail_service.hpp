@@ -8,9 +8,9 @@
 
 #include "core/mailer.hpp"
 #include "core/sent_mails.hpp"
-#include "runtime/blocking_pool.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/options.hpp"
+#include "runtime/async/blocking_pool.hpp"
+#include "runtime/config/options.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 #include "services/mail/address.hpp"
 #include "services/mail/mail_templates.hpp"
 

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::mail {
 namespace {

@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "services/mail/mime_encoding.hpp"
 
 namespace flexi::services::mail {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "runtime/base64.hpp"
+#include "runtime/text/base64.hpp"
 
 namespace flexi::services::mail {
 

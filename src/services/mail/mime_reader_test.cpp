@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/base64.hpp"
+#include "runtime/text/base64.hpp"
 #include "services/mail/mime_composer.hpp"
 
 namespace flexi::services::mail {

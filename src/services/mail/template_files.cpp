@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <set>
 
-#include "runtime/charset.hpp"
-#include "runtime/json.hpp"
-#include "runtime/text_file.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/charset.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/text_file.hpp"
 #include "services/mail/text_edits.hpp"
 
 namespace flexi::services::mail {

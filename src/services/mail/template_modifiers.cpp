@@ -6,7 +6,7 @@
 #include <cctype>
 #include <mutex>
 
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "services/mail/template_links.hpp"
 #include "services/mail/text_edits.hpp"
 

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::system {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/handler.hpp"
-#include "runtime/readiness.hpp"
+#include "runtime/telemetry/readiness.hpp"
 
 namespace flexi::services::system {
 

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/json.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::services::system {
 namespace {

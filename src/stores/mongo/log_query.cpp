@@ -8,7 +8,7 @@
 #include <charconv>
 #include <cstdio>
 
-#include "runtime/search_terms.hpp"
+#include "runtime/text/search_terms.hpp"
 #include "stores/mongo/document.hpp"
 
 namespace flexi::stores::mongo {

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "core/timestamp.hpp"
-#include "runtime/blocking_pool.hpp"
+#include "runtime/async/blocking_pool.hpp"
 #include "runtime/page_budget.hpp"
 #include "stores/mongo/document.hpp"
 #include "stores/mongo/log_query.hpp"

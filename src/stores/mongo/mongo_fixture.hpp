@@ -8,7 +8,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "stores/mongo/log_store.hpp"
 #include "stores/mongo/server.hpp"
 #include "tests/support/mongo_gate.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/result.hpp"
-#include "runtime/options.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::stores::mongo {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/url_login.hpp"
+#include "runtime/text/url_login.hpp"
 #include "stores/mongo/libmongoc.hpp"
 
 namespace flexi::stores::mongo {

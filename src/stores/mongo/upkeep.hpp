@@ -7,8 +7,8 @@
 #include <optional>
 #include <thread>
 
-#include "runtime/log_sink.hpp"
 #include "runtime/retention_guard.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 #include "stores/mongo/health.hpp"
 #include "stores/mongo/ledger.hpp"
 #include "stores/mongo/server.hpp"

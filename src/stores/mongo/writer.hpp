@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/log_store.hpp"
-#include "runtime/completion.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/metrics.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "runtime/telemetry/metrics.hpp"
 #include "stores/mongo/health.hpp"
 #include "stores/mongo/ledger.hpp"
 #include "stores/mongo/server.hpp"

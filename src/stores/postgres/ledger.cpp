@@ -8,7 +8,7 @@ namespace flexi::stores::postgres {
 namespace {
 
 using core::Result;
-using runtime::postgres::Statement;
+using drivers::postgres::Statement;
 
 constexpr Statement kLines{"flexi_ledger_lines", "SELECT b.id, l.action, l.way, l.accepted, l.stored, l.duplicates FROM public.flexi_ledger_book b "
                                                  "LEFT JOIN public.flexi_ledger_lines l ON true"};
@@ -18,7 +18,7 @@ constexpr Statement kForgetRepeats{"flexi_ledger_forget_repeats",
 
 class PostgresLedger final : public core::LedgerSource {
  public:
-  explicit PostgresLedger(runtime::postgres::Database& database) : database_(database) {}
+  explicit PostgresLedger(drivers::postgres::Database& database) : database_(database) {}
   std::string_view source_name() const override { return "postgresql"; }
   core::awaitable<Result<std::vector<core::Account>>> accounts(core::CallContext context) override {
     auto rows = co_await database_.read({&kLines}, std::move(context));
@@ -36,13 +36,13 @@ class PostgresLedger final : public core::LedgerSource {
   }
 
  private:
-  runtime::postgres::Database& database_;
+  drivers::postgres::Database& database_;
 };
 
 }  // namespace
 
-std::unique_ptr<core::LedgerSource> open_ledger(runtime::postgres::Database& database) {
-  runtime::postgres::Schema schema{.component = "ledger"};
+std::unique_ptr<core::LedgerSource> open_ledger(drivers::postgres::Database& database) {
+  drivers::postgres::Schema schema{.component = "ledger"};
   schema.steps.push_back({1, migration("0002_ledger.sql")});
   schema.upkeep.push_back({&kForgetRepeats});
   database.add(std::move(schema));

@@ -6,9 +6,9 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/lines.hpp"
 #include "runtime/page_budget.hpp"
-#include "runtime/refused_json.hpp"
+#include "runtime/text/lines.hpp"
+#include "runtime/text/refused_json.hpp"
 #include "stores/postgres/migrations.hpp"
 
 namespace flexi::stores::postgres {
@@ -16,8 +16,8 @@ namespace flexi::stores::postgres {
 namespace {
 
 using core::awaitable, core::CallContext, core::MailClaim, core::MessageId, core::Result, core::SentMail;
-using runtime::postgres::bytes, runtime::postgres::number, runtime::postgres::text, runtime::postgres::time, runtime::postgres::truth;
-using runtime::postgres::Database, runtime::postgres::Query, runtime::postgres::Rows, runtime::postgres::Statement, runtime::postgres::Value;
+using drivers::postgres::bytes, drivers::postgres::number, drivers::postgres::text, drivers::postgres::time, drivers::postgres::truth;
+using drivers::postgres::Database, drivers::postgres::Query, drivers::postgres::Rows, drivers::postgres::Statement, drivers::postgres::Value;
 
 enum Stored : std::int64_t { sending = 0, sent_ = 1, unsent = 2 };
 
@@ -109,7 +109,7 @@ std::string_view bytes_of(const std::array<std::uint8_t, N>& all) {
 
 /// What is for reading only may lose what PostgreSQL can't hold.
 std::string as_text(std::string value) {
-  if (runtime::postgres::is_text(value)) return value;
+  if (drivers::postgres::is_text(value)) return value;
   for (auto& c : value)
     if (c == '\0' || static_cast<unsigned char>(c) >= 0x80) c = '?';
   return value;
@@ -285,7 +285,7 @@ class PostgresSentMails final : public core::SentMails {
     for (auto& id : ids) asked.push_back(id.str());
     core::KnownIds known;
     if (remember_.count() > 0) known.kept_since = std::chrono::system_clock::now() - remember_;
-    Query query{&kKnown, {runtime::postgres::text_array(asked)}};
+    Query query{&kKnown, {drivers::postgres::text_array(asked)}};
     auto rows = co_await database_.read(std::move(query), std::move(context));
     if (!rows) co_return rows.error();
     for (int i = 0; i < rows.value().size(); ++i) {
@@ -304,7 +304,7 @@ class PostgresSentMails final : public core::SentMails {
 }  // namespace
 
 std::unique_ptr<core::SentMails> open_sent_mails(Database& database, std::chrono::milliseconds remember) {
-  runtime::postgres::Schema schema{.component = "sent_mails"};
+  drivers::postgres::Schema schema{.component = "sent_mails"};
   schema.steps.push_back({1, migration("0003_sent_mails.sql")});
   schema.steps.push_back({2, migration("0004_sent_mails_answer.sql")});
   schema.steps.push_back({3, migration("0005_sent_mails_refused.sql")});

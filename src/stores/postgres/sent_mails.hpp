@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "core/sent_mails.hpp"
-#include "runtime/postgres/database.hpp"
+#include "drivers/postgres/database.hpp"
 
 namespace flexi::stores::postgres {
 
@@ -13,6 +13,6 @@ namespace flexi::stores::postgres {
 /// @param database not yet started, with its ledger opened
 /// @param remember how long the id of a mail is remembered after its last change; 0: for ever
 /// Lifetime/threads: any thread; `database` outlives it
-std::unique_ptr<core::SentMails> open_sent_mails(runtime::postgres::Database& database, std::chrono::milliseconds remember);
+std::unique_ptr<core::SentMails> open_sent_mails(drivers::postgres::Database& database, std::chrono::milliseconds remember);
 
 }  // namespace flexi::stores::postgres

@@ -3,7 +3,7 @@
 
 #include <sstream>
 
-#include "runtime/postgres/conninfo.hpp"
+#include "drivers/postgres/conninfo.hpp"
 #include "stores/database.hpp"
 #include "stores/postgres/ledger.hpp"
 #include "stores/postgres/sent_mails.hpp"
@@ -13,7 +13,7 @@ namespace flexi::stores::postgres {
 
 /// What the program has of PostgreSQL: its settings, and how it is opened.
 struct PostgresSettings {
-  runtime::postgres::PostgresOptions postgres{};
+  drivers::postgres::PostgresOptions postgres{};
 
   static constexpr DatabaseKind kKind{
       .name = "postgresql",
@@ -30,12 +30,12 @@ struct PostgresSettings {
     return text.starts_with("postgresql://") || text.starts_with("postgres://") || (text.find('=') != text.npos && text.find('/') > text.find('='));
   }
   std::string where() const {
-    const auto info = runtime::postgres::Conninfo::parse(postgres.dsn);
+    const auto info = drivers::postgres::Conninfo::parse(postgres.dsn);
     return info ? info.value().where() : "";
   }
   /// The DSN by what tells one database from another; empty: it is a URL, and its login alone is secret.
   core::Result<std::string> shown() const {
-    const auto info = runtime::postgres::Conninfo::parse(postgres.dsn);
+    const auto info = drivers::postgres::Conninfo::parse(postgres.dsn);
     if (!info) return core::invalid_argument("the DSN " + info.error().message);
     if (!info.value().unshown.empty() || postgres.dsn.starts_with("postgres")) return info.value().unshown;
     std::string all = "postgresql";
@@ -50,7 +50,7 @@ struct PostgresSettings {
   }
   void validate(runtime::Problems& problems) const { runtime::append_problems(problems, "postgres", postgres.validate()); }
   core::Result<OpenDatabase> open(Kept kept, DatabaseParts parts) const {
-    auto database = std::make_shared<runtime::postgres::Database>(postgres, parts.executor, parts.log, parts.metrics, std::move(parts.on_health));
+    auto database = std::make_shared<drivers::postgres::Database>(postgres, parts.executor, parts.log, parts.metrics, std::move(parts.on_health));
     OpenDatabase open{.stop = [database] { return database->stop(); }};
     if (kept & kUsers) open.users = open_user_store(*database);
     if (kept & kSentMails) open.ledger = open_ledger(*database), open.sent_mails = open_sent_mails(*database, parts.remember_mails);

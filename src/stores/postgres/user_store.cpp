@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "core/timestamp.hpp"
-#include "runtime/unicode.hpp"
+#include "runtime/text/unicode.hpp"
 #include "stores/postgres/migrations.hpp"
 
 namespace flexi::stores::postgres {
@@ -13,8 +13,8 @@ namespace flexi::stores::postgres {
 namespace {
 
 using core::awaitable, core::CallContext, core::Result, core::User;
-using runtime::postgres::Database, runtime::postgres::Query, runtime::postgres::Rows, runtime::postgres::Statement, runtime::postgres::Value;
-using runtime::postgres::number, runtime::postgres::text, runtime::postgres::time, runtime::postgres::truth;
+using drivers::postgres::Database, drivers::postgres::Query, drivers::postgres::Rows, drivers::postgres::Statement, drivers::postgres::Value;
+using drivers::postgres::number, drivers::postgres::text, drivers::postgres::time, drivers::postgres::truth;
 
 #define FLEXI_USER_COLUMNS "id, email, first_name, last_name, password, user_active, created_at, updated_at"
 
@@ -98,7 +98,7 @@ core::Error no_text() { return core::invalid_argument("text must be UTF-8 withou
 
 bool is_text(const User& user) {
   for (auto* each : {&user.email, &user.first_name, &user.last_name, &user.password_hash})
-    if (!runtime::postgres::is_text(*each)) return false;
+    if (!drivers::postgres::is_text(*each)) return false;
   return true;
 }
 
@@ -114,7 +114,7 @@ Query of_email(const Statement& statement, const std::string& email, std::vector
 Value ids(const std::vector<std::int64_t>& values) {
   std::vector<std::string> texts;
   for (auto value : values) texts.push_back(std::to_string(value));
-  return runtime::postgres::text_array(texts);
+  return drivers::postgres::text_array(texts);
 }
 
 class PostgresUserStore final : public core::UserStore {
@@ -194,13 +194,13 @@ class PostgresUserStore final : public core::UserStore {
   }
 
   awaitable<Result<void>> set_password_hash(std::int64_t id, std::string hash, CallContext context) override {
-    if (!runtime::postgres::is_text(hash)) co_return no_text();
+    if (!drivers::postgres::is_text(hash)) co_return no_text();
     Query query{&kSetPassword, {number(id), text(std::move(hash)), time(now())}};
     co_return co_await touch_one(std::move(query), std::move(context));
   }
 
   awaitable<Result<void>> replace_password_hash(std::int64_t id, std::string expected, std::string hash, CallContext context) override {
-    if (!runtime::postgres::is_text(hash)) co_return no_text();
+    if (!drivers::postgres::is_text(hash)) co_return no_text();
     Query query{&kReplacePassword, {number(id), text(std::move(expected)), text(std::move(hash)), time(now())}};
     auto rows = co_await database_.write(one(std::move(query)), std::move(context));
     if (!rows) co_return rows.error();
@@ -230,7 +230,7 @@ class PostgresUserStore final : public core::UserStore {
   }
   awaitable<Result<User>> find_one(const Statement* statement, std::string email, CallContext context) {
     // What is no text is nobody's; nor is "", which is how NULL reads. The look-up is made all the same.
-    const bool possible = !email.empty() && runtime::postgres::is_text(email);
+    const bool possible = !email.empty() && drivers::postgres::is_text(email);
     auto rows = co_await database_.read(of_email(*statement, possible ? email : std::string()), std::move(context));
     if (!rows) co_return rows.error();
     if (!possible || rows.value().size() == 0) co_return no_such_user();
@@ -258,7 +258,7 @@ void tell_of_shared_emails(const Rows& rows, runtime::LogSink& log) {
 }  // namespace
 
 std::unique_ptr<core::UserStore> open_user_store(Database& database) {
-  runtime::postgres::Schema schema{.component = "users"};
+  drivers::postgres::Schema schema{.component = "users"};
   schema.steps.push_back({1, migration("0001_users.sql")});
   schema.check = "SELECT " FLEXI_USER_COLUMNS " FROM public.users LIMIT 0";
   // Not unique: it can be made whatever is in the table.

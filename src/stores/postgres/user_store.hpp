@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "core/user_store.hpp"
-#include "runtime/postgres/database.hpp"
+#include "drivers/postgres/database.hpp"
 
 namespace flexi::stores::postgres {
 
@@ -12,6 +12,6 @@ namespace flexi::stores::postgres {
 /// without case as the database's collation has it. Times without zone are UTC.
 /// @param database not yet started; its schema is made in the background, and until then the store is `unavailable`
 /// Lifetime/threads: `database` outlives the store
-std::unique_ptr<core::UserStore> open_user_store(runtime::postgres::Database& database);
+std::unique_ptr<core::UserStore> open_user_store(drivers::postgres::Database& database);
 
 }  // namespace flexi::stores::postgres

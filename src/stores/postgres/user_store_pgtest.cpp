@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/timestamp.hpp"
-#include "runtime/postgres/database_fixture.hpp"
+#include "drivers/postgres/database_fixture.hpp"
 
 namespace flexi::stores::postgres {
 namespace {
@@ -44,8 +44,8 @@ struct PostgresUsers : ::testing::Test {
     auto user = wait(store->find_by_email(std::move(email), {}));
     return user ? std::to_string(user.value().id) : std::string(core::to_string(user.error().kind));
   }
-  std::optional<runtime::postgres::DatabaseFixture> fixture;
-  std::optional<runtime::postgres::Database> database;
+  std::optional<drivers::postgres::DatabaseFixture> fixture;
+  std::optional<drivers::postgres::Database> database;
   std::unique_ptr<core::UserStore> store;
 };
 

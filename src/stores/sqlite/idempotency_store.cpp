@@ -8,11 +8,11 @@ namespace flexi::stores::sqlite {
 using core::PayloadDigest;
 using core::Result;
 using core::Seen;
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 
 namespace {
 
-constexpr runtime::sqlite::Migration kKeyMigrations[] = {
+constexpr drivers::sqlite::Migration kKeyMigrations[] = {
     {1,
      "CREATE TABLE idempotency_keys("
      "  action TEXT NOT NULL, id TEXT NOT NULL, digest BLOB NOT NULL, seen_at INTEGER NOT NULL,"
@@ -44,7 +44,7 @@ void IdempotencyStoreOptions::describe(runtime::OptionVisitor& v) {
           {.least_bare = runtime::kForgetsByAge, .least = std::chrono::minutes(1)});
 }
 
-Result<std::unique_ptr<SqliteIdempotencyStore>> SqliteIdempotencyStore::open(runtime::sqlite::Database& database, IdempotencyStoreOptions options,
+Result<std::unique_ptr<SqliteIdempotencyStore>> SqliteIdempotencyStore::open(drivers::sqlite::Database& database, IdempotencyStoreOptions options,
                                                                             Now now) {
   FLEXI_TRY(database.migrate("idempotency", kKeyMigrations));
   return std::unique_ptr<SqliteIdempotencyStore>(new SqliteIdempotencyStore(database, options, std::move(now)));
@@ -57,7 +57,7 @@ core::awaitable<Result<Seen>> SqliteIdempotencyStore::remember(std::string actio
   auto job = [action = std::move(action), id = std::move(id), digest, now = core::to_unix_micros(now_()), oldest = oldest_kept()](Connection& c) {
     return remember_in(c, action, id.str(), bytes_of(digest), now, oldest);
   };
-  auto seen = co_await database_.write(runtime::sqlite::Atomicity::single_statement, std::move(job), std::move(context));
+  auto seen = co_await database_.write(drivers::sqlite::Atomicity::single_statement, std::move(job), std::move(context));
   // A key that may have been noted has not sent the request itself anywhere.
   if (!seen) seen.error().sent = core::Sent::no;
   co_return seen;
@@ -68,7 +68,7 @@ core::awaitable<Result<void>> SqliteIdempotencyStore::replace(std::string action
     auto row = c.use("UPDATE idempotency_keys SET digest = ?3 WHERE action = ?1 AND id = ?2");
     return row.bind(1, std::string_view(action)).bind(2, id.str()).bind_blob(3, bytes_of(digest)).run();
   };
-  co_return co_await database_.write(runtime::sqlite::Atomicity::single_statement, std::move(job), std::move(context));
+  co_return co_await database_.write(drivers::sqlite::Atomicity::single_statement, std::move(job), std::move(context));
 }
 
 bool SqliteIdempotencyStore::purge_some(Connection& connection) {

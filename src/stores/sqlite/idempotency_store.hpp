@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "core/idempotency_store.hpp"
-#include "runtime/options.hpp"
-#include "runtime/sqlite/database.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -24,7 +24,7 @@ class SqliteIdempotencyStore final : public core::IdempotencyStore {
  public:
   using Now = std::function<core::Timestamp()>;
   /// Creates or upgrades its table.
-  static core::Result<std::unique_ptr<SqliteIdempotencyStore>> open(runtime::sqlite::Database& database, IdempotencyStoreOptions options,
+  static core::Result<std::unique_ptr<SqliteIdempotencyStore>> open(drivers::sqlite::Database& database, IdempotencyStoreOptions options,
                                                                     Now now = std::chrono::system_clock::now);
 
   core::awaitable<core::Result<core::Seen>> remember(std::string action, core::MessageId id, core::PayloadDigest digest,
@@ -32,13 +32,13 @@ class SqliteIdempotencyStore final : public core::IdempotencyStore {
   core::awaitable<core::Result<void>> replace(std::string action, core::MessageId id, core::PayloadDigest digest, core::CallContext context) override;
   /// Idle work of the database: forgets a few hundred keys that are past their time.
   /// @return whether more are left
-  bool purge_some(runtime::sqlite::Connection& connection);
+  bool purge_some(drivers::sqlite::Connection& connection);
 
  private:
-  SqliteIdempotencyStore(runtime::sqlite::Database& database, IdempotencyStoreOptions options, Now now)
+  SqliteIdempotencyStore(drivers::sqlite::Database& database, IdempotencyStoreOptions options, Now now)
       : database_(database), options_(options), now_(std::move(now)) {}
   std::int64_t oldest_kept() const;
-  runtime::sqlite::Database& database_;
+  drivers::sqlite::Database& database_;
   IdempotencyStoreOptions options_;
   Now now_;
 };

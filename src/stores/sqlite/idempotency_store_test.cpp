@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "tests/support/folder_test.hpp"
 
 namespace flexi::stores::sqlite {
@@ -32,7 +32,7 @@ class IdempotencyStoreTest : public tests::FolderTest {
   void reopen() {
     store_.reset();
     database_.reset();
-    database_ = std::move(runtime::sqlite::Database::open({.path = folder_ + "/t.db"}, runtime::LogSink::none(), metrics_)).value();
+    database_ = std::move(drivers::sqlite::Database::open({.path = folder_ + "/t.db"}, runtime::LogSink::none(), metrics_)).value();
     store_ = std::move(SqliteIdempotencyStore::open(*database_, {}, [this] { return now_; })).value();
   }
   core::Result<Seen> remember(std::string action, std::string_view key, std::uint8_t payload) {
@@ -44,7 +44,7 @@ class IdempotencyStoreTest : public tests::FolderTest {
   }
   std::int64_t rows() {
     std::int64_t count = -1;
-    EXPECT_TRUE(database_->write_now([&count](runtime::sqlite::Connection& c) -> core::Result<void> {
+    EXPECT_TRUE(database_->write_now([&count](drivers::sqlite::Connection& c) -> core::Result<void> {
       auto s = c.use("SELECT count(*) FROM idempotency_keys");
       FLEXI_TRY(auto row, s.step());
       (void)row;
@@ -57,7 +57,7 @@ class IdempotencyStoreTest : public tests::FolderTest {
   core::Timestamp now_ = std::chrono::system_clock::now();
   runtime::Metrics metrics_;
   runtime::Shards shards_{1};
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<SqliteIdempotencyStore> store_;
 };
 
@@ -87,7 +87,7 @@ TEST_F(IdempotencyStoreTest, AKeyIsFreeAgainAfterItsTimeAlsoUnpurged) {
 }
 
 TEST_F(IdempotencyStoreTest, PurgeForgetsOldKeysABitAtATime) {
-  EXPECT_TRUE(database_->write_now([this](runtime::sqlite::Connection& c) {
+  EXPECT_TRUE(database_->write_now([this](drivers::sqlite::Connection& c) {
     const auto at = std::to_string(std::chrono::duration_cast<std::chrono::microseconds>(now_.time_since_epoch()).count());
     return c.execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 700)"
                      " INSERT INTO idempotency_keys SELECT 'log', 'k' || i, x'00', " + at + " FROM n");
@@ -96,7 +96,7 @@ TEST_F(IdempotencyStoreTest, PurgeForgetsOldKeysABitAtATime) {
   EXPECT_EQ(remember("log", "young", 1).value(), Seen::first);
   std::vector<bool> more;
   for (int i = 0; i < 2; ++i)
-    EXPECT_TRUE(database_->write_now([&](runtime::sqlite::Connection& c) -> core::Result<void> {
+    EXPECT_TRUE(database_->write_now([&](drivers::sqlite::Connection& c) -> core::Result<void> {
       more.push_back(store_->purge_some(c));
       return core::ok();
     }));

@@ -6,7 +6,7 @@
 namespace flexi::stores::sqlite {
 
 using core::Result;
-using runtime::sqlite::Connection, runtime::sqlite::Statement;
+using drivers::sqlite::Connection, drivers::sqlite::Statement;
 
 namespace {
 

@@ -6,7 +6,7 @@
 namespace flexi::stores::sqlite {
 
 /// How many entries of `range` pass the query's name, terms and trace.
-core::Result<std::uint64_t> count_entries(runtime::sqlite::Connection& connection, const core::LogQuery& query, const LogRange& range,
+core::Result<std::uint64_t> count_entries(drivers::sqlite::Connection& connection, const core::LogQuery& query, const LogRange& range,
                                           const core::CallContext& context);
 
 }  // namespace flexi::stores::sqlite

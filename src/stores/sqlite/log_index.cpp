@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <limits>
 
-#include "runtime/search_terms.hpp"
+#include "runtime/text/search_terms.hpp"
 #include "stores/sqlite/log_grams.hpp"
 
 namespace flexi::stores::sqlite {
 
 using core::Result;
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 
 namespace {
 

@@ -9,7 +9,7 @@
 namespace flexi::stores::sqlite {
 
 using runtime::Removal;
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 
 namespace {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/log_store.hpp"
-#include "runtime/search_terms.hpp"
-#include "runtime/sqlite/connection.hpp"
+#include "drivers/sqlite/connection.hpp"
+#include "runtime/text/search_terms.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -29,7 +29,7 @@ struct LogRange {
   std::int64_t most = std::numeric_limits<std::int64_t>::max();   ///< created_at <= most
   LogPosition before{};
 
-  void bind(runtime::sqlite::Statement& statement) const { statement.bind(1, least).bind(2, most).bind(3, before.created_at).bind(4, before.seq); }
+  void bind(drivers::sqlite::Statement& statement) const { statement.bind(1, least).bind(2, most).bind(3, before.created_at).bind(4, before.seq); }
 };
 #define FLEXI_IN_TIME "created_at >= ?1 AND created_at <= ?2"
 #define FLEXI_IN_RANGE FLEXI_IN_TIME " AND (created_at < ?3 OR seq < ?4)"
@@ -38,13 +38,13 @@ struct LogRange {
 /// Lifetime/threads: of its connection
 class Snapshot {
  public:
-  static core::Result<void> begin(runtime::sqlite::Connection& connection) { return connection.use("BEGIN").run(); }
-  explicit Snapshot(runtime::sqlite::Connection& connection) : connection_(connection) {}
+  static core::Result<void> begin(drivers::sqlite::Connection& connection) { return connection.use("BEGIN").run(); }
+  explicit Snapshot(drivers::sqlite::Connection& connection) : connection_(connection) {}
   ~Snapshot() { (void)connection_.use("COMMIT").run(); }
   Snapshot(const Snapshot&) = delete;
 
  private:
-  runtime::sqlite::Connection& connection_;
+  drivers::sqlite::Connection& connection_;
 };
 
 /// Entries that an index lists by a text, newest first.
@@ -71,7 +71,7 @@ class LogFilter {
   bool is_list() const { return terms_.empty() && lists_.size() == 1; }
   const runtime::SearchTerms& terms() const { return terms_; }
   /// @param column from which on the row has name, data and extras
-  bool matches(const runtime::sqlite::Statement& row, int column);
+  bool matches(const drivers::sqlite::Statement& row, int column);
 
  private:
   std::optional<std::string> name_;
@@ -105,12 +105,12 @@ class NewestLogs final : public LogSink {
 };
 
 /// Reads entries with `after` < seq <= `last` one by one, in no order of time.
-core::Result<void> read_through(runtime::sqlite::Connection& connection, const LogRange& range, std::int64_t after, std::int64_t last, LogFilter& filter,
+core::Result<void> read_through(drivers::sqlite::Connection& connection, const LogRange& range, std::int64_t after, std::int64_t last, LogFilter& filter,
                                 LogSink& sink);
 
 /// Finds what `filter` asks for, by the lists and the blocks; what isn't in them yet, one by one.
 /// @return deadline_exceeded; within a Snapshot
-core::Result<void> find_logs(runtime::sqlite::Connection& connection, const LogRange& range, LogFilter& filter, const core::CallContext& context,
+core::Result<void> find_logs(drivers::sqlite::Connection& connection, const LogRange& range, LogFilter& filter, const core::CallContext& context,
                              LogSink& sink);
 
 }  // namespace flexi::stores::sqlite

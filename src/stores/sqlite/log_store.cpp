@@ -7,8 +7,8 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
+#include "drivers/sqlite/queries.hpp"
 #include "runtime/page_budget.hpp"
-#include "runtime/sqlite/queries.hpp"
 #include "stores/sqlite/log_count.hpp"
 #include "stores/sqlite/log_extras.hpp"
 #include "stores/sqlite/log_index.hpp"
@@ -18,14 +18,14 @@ namespace flexi::stores::sqlite {
 
 namespace {
 
-using runtime::sqlite::Atomicity;
-using runtime::sqlite::Connection;
-using runtime::sqlite::Database;
-using runtime::sqlite::LedgerBook;
-using runtime::sqlite::Statement;
+using drivers::sqlite::Atomicity;
+using drivers::sqlite::Connection;
+using drivers::sqlite::Database;
+using drivers::sqlite::LedgerBook;
+using drivers::sqlite::Statement;
 
 // `seq` is the row's own key, so an index by created_at orders by (created_at, seq) without storing it twice.
-constexpr runtime::sqlite::Migration kLogMigrations[] = {
+constexpr drivers::sqlite::Migration kLogMigrations[] = {
     {1,
      "CREATE TABLE log_entries(seq INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, name TEXT NOT NULL, data TEXT NOT NULL, "
      "created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);"
@@ -199,7 +199,7 @@ class SqliteLogStore final : public core::LogStore {
 
 core::Result<core::Appended> SqliteLogStore::append_now(Connection& connection, const core::LogRecord& record, LedgerBook* book) {
   if (record.id.empty()) return core::invalid_argument("id is required");
-  const auto accepted_by = record.published ? runtime::sqlite::AcceptedBy::publisher : runtime::sqlite::AcceptedBy::store;
+  const auto accepted_by = record.published ? drivers::sqlite::AcceptedBy::publisher : drivers::sqlite::AcceptedBy::store;
   const auto extras = write_extras(record);
   const auto bind_extras = [&](Statement& statement, int index) { extras.empty() ? statement.bind_null(index) : statement.bind(index, extras); };
   {
@@ -217,7 +217,7 @@ core::Result<core::Appended> SqliteLogStore::append_now(Connection& connection, 
     if (book) book->stored(core::actions::kLog, record.via, accepted_by);
     return core::Appended::stored;
   }
-  runtime::sqlite::Acceptance first;
+  drivers::sqlite::Acceptance first;
   {
     auto row = connection.use("SELECT name = ?2 AND data = ?3 AND extras IS ?4, via, created_at FROM log_entries WHERE id = ?1");
     row.bind(1, record.id.str()).bind(2, record.name).bind(3, record.data);

@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "core/log_store.hpp"
-#include "runtime/options.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "drivers/sqlite/ledger_book.hpp"
+#include "runtime/config/options.hpp"
 #include "runtime/retention_guard.hpp"
-#include "runtime/sqlite/database.hpp"
-#include "runtime/sqlite/ledger_book.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -29,11 +29,11 @@ class LogUpkeep {
   /// @param guard  asked before anything is removed, and told what was; none: retention asks nobody
   explicit LogUpkeep(LogStoreOptions options, runtime::RetentionGuard* guard = nullptr) : options_(options), guard_(guard) {}
   /// Puts the oldest entries that it lacks into the full text index, and counts their bytes.
-  bool index_some(runtime::sqlite::Connection& connection) const;
+  bool index_some(drivers::sqlite::Connection& connection) const;
   /// Removes the oldest entries that retention doesn't keep. Only indexed entries count for retention_max_bytes.
-  bool purge_some(runtime::sqlite::Connection& connection) const;
+  bool purge_some(drivers::sqlite::Connection& connection) const;
   /// Both: `database.set_idle_work(LogUpkeep(options))`.
-  bool operator()(runtime::sqlite::Connection& connection) const;
+  bool operator()(drivers::sqlite::Connection& connection) const;
 
  private:
   LogStoreOptions options_;
@@ -45,7 +45,7 @@ class LogUpkeep {
 /// @param book counts what is stored; none: nothing is counted
 /// @return unavailable where the file can't be written; conflict where a newer program wrote it
 /// Lifetime/threads: `database` and `book` outlive the store
-core::Result<std::unique_ptr<core::LogStore>> open_log_store(runtime::sqlite::Database& database, LogStoreOptions options,
-                                                             runtime::sqlite::LedgerBook* book = nullptr);
+core::Result<std::unique_ptr<core::LogStore>> open_log_store(drivers::sqlite::Database& database, LogStoreOptions options,
+                                                             drivers::sqlite::LedgerBook* book = nullptr);
 
 }  // namespace flexi::stores::sqlite

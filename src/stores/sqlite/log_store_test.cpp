@@ -13,7 +13,7 @@
 namespace flexi::stores::sqlite {
 namespace {
 
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
@@ -157,7 +157,7 @@ TEST_F(SqliteLogs, AnExtraTextIsListedBehindTheWritesUntilRetentionTakesItsEntry
 }
 
 TEST_F(SqliteLogs, CountsWhatItStoresAndHowOftenItCameAgain) {
-  auto book = std::move(runtime::sqlite::LedgerBook::open(database()).value());
+  auto book = std::move(drivers::sqlite::LedgerBook::open(database()).value());
   auto counted = std::move(open_log_store(database(), {}, book.get()).value());
   core::LogRecord record{{"n", "d"}, core::MessageId::generate(), at(0), at(0)};
   record.via = core::Via::http;
@@ -178,7 +178,7 @@ TEST_F(SqliteLogs, CountsWhatItStoresAndHowOftenItCameAgain) {
 }
 
 TEST_F(SqliteLogs, WhatWasMovedHereIsCountedNowhere) {
-  auto book = std::move(runtime::sqlite::LedgerBook::open(database()).value());
+  auto book = std::move(drivers::sqlite::LedgerBook::open(database()).value());
   auto counted = std::move(open_log_store(database(), {}, book.get()).value());
   core::LogRecord record{{"n", "d"}, core::MessageId::generate(), at(0), at(1)};
   record.moved = true;

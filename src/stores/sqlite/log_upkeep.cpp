@@ -9,7 +9,7 @@
 
 namespace flexi::stores::sqlite {
 
-using runtime::sqlite::Connection;
+using drivers::sqlite::Connection;
 
 namespace {
 

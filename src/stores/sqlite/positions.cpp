@@ -4,17 +4,17 @@
 namespace flexi::stores::sqlite {
 
 using core::Result;
-using runtime::sqlite::Atomicity;
-using runtime::sqlite::Connection;
+using drivers::sqlite::Atomicity;
+using drivers::sqlite::Connection;
 
 namespace {
 
-constexpr runtime::sqlite::Migration kPositionsMigrations[] = {
+constexpr drivers::sqlite::Migration kPositionsMigrations[] = {
     {1, "CREATE TABLE source_positions(source TEXT PRIMARY KEY, position TEXT NOT NULL) WITHOUT ROWID"}};
 
 class SqlitePositions final : public core::Positions {
  public:
-  explicit SqlitePositions(runtime::sqlite::Database& database) : database_(database) {}
+  explicit SqlitePositions(drivers::sqlite::Database& database) : database_(database) {}
 
   core::awaitable<Result<std::string>> load(std::string source, core::CallContext context) override {
     auto job = [source = std::move(source)](Connection& connection) -> Result<std::string> {
@@ -35,12 +35,12 @@ class SqlitePositions final : public core::Positions {
   }
 
  private:
-  runtime::sqlite::Database& database_;
+  drivers::sqlite::Database& database_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<core::Positions>> open_positions(runtime::sqlite::Database& database) {
+Result<std::unique_ptr<core::Positions>> open_positions(drivers::sqlite::Database& database) {
   FLEXI_TRY(database.migrate("sources", kPositionsMigrations));
   return std::unique_ptr<core::Positions>(std::make_unique<SqlitePositions>(database));
 }

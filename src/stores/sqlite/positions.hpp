@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "core/positions.hpp"
-#include "runtime/sqlite/database.hpp"
+#include "drivers/sqlite/database.hpp"
 
 namespace flexi::stores::sqlite {
 
 /// @param database outlives it
-core::Result<std::unique_ptr<core::Positions>> open_positions(runtime::sqlite::Database& database);
+core::Result<std::unique_ptr<core::Positions>> open_positions(drivers::sqlite::Database& database);
 
 }  // namespace flexi::stores::sqlite

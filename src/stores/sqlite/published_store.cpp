@@ -6,12 +6,12 @@
 namespace flexi::stores::sqlite {
 
 using core::awaitable, core::CallContext, core::MessageId, core::Noted, core::Published, core::PublishedCount, core::Result, core::Timestamp;
-using runtime::sqlite::Atomicity, runtime::sqlite::Connection, runtime::sqlite::Statement;
+using drivers::sqlite::Atomicity, drivers::sqlite::Connection, drivers::sqlite::Statement;
 
 namespace {
 
 // Nearly all rows are under way and gone within seconds: only the others have an index of their own.
-constexpr runtime::sqlite::Migration kPublishedMigrations[] = {
+constexpr drivers::sqlite::Migration kPublishedMigrations[] = {
     {1,
      "CREATE TABLE published(seq INTEGER PRIMARY KEY, action TEXT NOT NULL, id TEXT NOT NULL, accepted_at INTEGER NOT NULL, "
      "noted_at INTEGER NOT NULL, state INTEGER NOT NULL, UNIQUE(id, action));"
@@ -78,8 +78,8 @@ void PublishedStoreOptions::describe(runtime::OptionVisitor& v) {
           {.least = 0, .most = 1'000'000'000});
 }
 
-Result<std::unique_ptr<SqlitePublishedStore>> SqlitePublishedStore::open(runtime::sqlite::Database& database, PublishedStoreOptions options,
-                                                                         runtime::sqlite::LedgerBook& book) {
+Result<std::unique_ptr<SqlitePublishedStore>> SqlitePublishedStore::open(drivers::sqlite::Database& database, PublishedStoreOptions options,
+                                                                         drivers::sqlite::LedgerBook& book) {
   FLEXI_TRY(database.migrate("published", kPublishedMigrations));
   std::int64_t held = 0;
   FLEXI_TRY(database.write_now([&held](Connection& connection) -> Result<void> {
@@ -123,7 +123,7 @@ awaitable<Result<void>> SqlitePublishedStore::discard(std::string action, std::v
   return remove(std::move(action), std::move(ids), &book_, std::move(context));
 }
 
-awaitable<Result<void>> SqlitePublishedStore::remove(std::string action, std::vector<MessageId> ids, runtime::sqlite::LedgerBook* book,
+awaitable<Result<void>> SqlitePublishedStore::remove(std::string action, std::vector<MessageId> ids, drivers::sqlite::LedgerBook* book,
                                                      CallContext context) {
   if (ids.empty()) co_return core::ok();
   auto job = [action = std::move(action), ids = std::move(ids), book](Connection& connection) -> Result<std::int64_t> {

@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "core/published_store.hpp"
-#include "runtime/options.hpp"
-#include "runtime/sqlite/database.hpp"
-#include "runtime/sqlite/ledger_book.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "drivers/sqlite/ledger_book.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -24,8 +24,8 @@ class SqlitePublishedStore final : public core::PublishedStore {
  public:
   /// Creates or upgrades its table.
   /// @param book counts what is discarded
-  static core::Result<std::unique_ptr<SqlitePublishedStore>> open(runtime::sqlite::Database& database, PublishedStoreOptions options,
-                                                                  runtime::sqlite::LedgerBook& book);
+  static core::Result<std::unique_ptr<SqlitePublishedStore>> open(drivers::sqlite::Database& database, PublishedStoreOptions options,
+                                                                  drivers::sqlite::LedgerBook& book);
 
   core::awaitable<core::Result<core::Noted>> note(core::Published message, core::CallContext context) override;
   core::awaitable<core::Result<std::vector<core::Published>>> list(core::PublishedQuery query, core::CallContext context) override;
@@ -37,14 +37,14 @@ class SqlitePublishedStore final : public core::PublishedStore {
   core::awaitable<core::Result<std::vector<core::PublishedCount>>> count(core::Timestamp old_before, core::CallContext context) override;
 
  private:
-  SqlitePublishedStore(runtime::sqlite::Database& database, PublishedStoreOptions options, runtime::sqlite::LedgerBook& book, std::int64_t held)
+  SqlitePublishedStore(drivers::sqlite::Database& database, PublishedStoreOptions options, drivers::sqlite::LedgerBook& book, std::int64_t held)
       : database_(database), options_(options), book_(book), held_(held) {}
-  core::awaitable<core::Result<void>> remove(std::string action, std::vector<core::MessageId> ids, runtime::sqlite::LedgerBook* book,
+  core::awaitable<core::Result<void>> remove(std::string action, std::vector<core::MessageId> ids, drivers::sqlite::LedgerBook* book,
                                              core::CallContext context);
 
-  runtime::sqlite::Database& database_;
+  drivers::sqlite::Database& database_;
   const PublishedStoreOptions options_;
-  runtime::sqlite::LedgerBook& book_;
+  drivers::sqlite::LedgerBook& book_;
   std::atomic<std::int64_t> held_;  ///< notes, as of the last commits
 };
 

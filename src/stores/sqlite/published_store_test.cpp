@@ -26,7 +26,7 @@ struct PublishedStoreTest : testing::Test, StoreFixture {
   void reopen() {
     shut();
     open();
-    book = std::move(runtime::sqlite::LedgerBook::open(database()).value());
+    book = std::move(drivers::sqlite::LedgerBook::open(database()).value());
     store = std::move(SqlitePublishedStore::open(database(), options, *book).value());
   }
   Noted note(std::string_view name, std::string action = "log", int second = 0) {
@@ -51,7 +51,7 @@ struct PublishedStoreTest : testing::Test, StoreFixture {
   }
 
   PublishedStoreOptions options;
-  std::unique_ptr<runtime::sqlite::LedgerBook> book;
+  std::unique_ptr<drivers::sqlite::LedgerBook> book;
   std::unique_ptr<SqlitePublishedStore> store;
 };
 

@@ -6,22 +6,22 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/lines.hpp"
+#include "drivers/sqlite/queries.hpp"
 #include "runtime/page_budget.hpp"
-#include "runtime/refused_json.hpp"
-#include "runtime/sqlite/queries.hpp"
+#include "runtime/text/lines.hpp"
+#include "runtime/text/refused_json.hpp"
 
 namespace flexi::stores::sqlite {
 
 using core::awaitable, core::CallContext, core::MailClaim, core::MessageId, core::Result, core::SentMail;
-using runtime::sqlite::Acceptance, runtime::sqlite::AcceptedBy, runtime::sqlite::Atomicity, runtime::sqlite::Connection, runtime::sqlite::LedgerBook;
-using runtime::sqlite::Statement;
+using drivers::sqlite::Acceptance, drivers::sqlite::AcceptedBy, drivers::sqlite::Atomicity, drivers::sqlite::Connection, drivers::sqlite::LedgerBook;
+using drivers::sqlite::Statement;
 
 namespace {
 
 enum Stored : std::int64_t { sending = 0, sent_ = 1, unsent = 2 };
 
-constexpr runtime::sqlite::Migration kMailMigrations[] = {{1, R"(
+constexpr drivers::sqlite::Migration kMailMigrations[] = {{1, R"(
   CREATE TABLE sent_mails(
     seq INTEGER PRIMARY KEY AUTOINCREMENT,
     id TEXT NOT NULL UNIQUE,
@@ -246,7 +246,7 @@ void SentMailsOptions::describe(runtime::OptionVisitor& v) {
           {.least_bare = runtime::kForgetsByAge, .least = std::chrono::hours(1), .or_zero = true});
 }
 
-Result<std::unique_ptr<SqliteSentMails>> SqliteSentMails::open(runtime::sqlite::Database& database, SentMailsOptions options, LedgerBook* book) {
+Result<std::unique_ptr<SqliteSentMails>> SqliteSentMails::open(drivers::sqlite::Database& database, SentMailsOptions options, LedgerBook* book) {
   FLEXI_TRY(database.migrate("sent_mails", kMailMigrations));
   FLEXI_TRY(database.write_now([](Connection& connection) -> Result<void> {
     FLEXI_TRY(connection.use("UPDATE sent_mails SET lease_until = 0 WHERE state = 0").run());
@@ -363,7 +363,7 @@ Result<std::int64_t> count_waiting_mails(Connection& connection) {
   return row.integer(0);
 }
 
-Result<void> give_up_waiting_mails(runtime::sqlite::Database& database) {
+Result<void> give_up_waiting_mails(drivers::sqlite::Database& database) {
   FLEXI_TRY(database.migrate("sent_mails", kMailMigrations));
   return database.write_now([](Connection& connection) -> Result<void> {
     // In JSON's texts the quotes have a backslash before them, so only the field is met.

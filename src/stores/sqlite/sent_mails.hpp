@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "core/sent_mails.hpp"
-#include "runtime/options.hpp"
-#include "runtime/sqlite/database.hpp"
-#include "runtime/sqlite/ledger_book.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "drivers/sqlite/ledger_book.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -25,8 +25,8 @@ class SqliteSentMails final : public core::SentMails {
  public:
   /// Creates or upgrades its table. Claims of a process that died are over: whoever held them is gone.
   /// @param book counts what is sent; none: nothing is counted
-  static core::Result<std::unique_ptr<SqliteSentMails>> open(runtime::sqlite::Database& database, SentMailsOptions options,
-                                                             runtime::sqlite::LedgerBook* book = nullptr);
+  static core::Result<std::unique_ptr<SqliteSentMails>> open(drivers::sqlite::Database& database, SentMailsOptions options,
+                                                             drivers::sqlite::LedgerBook* book = nullptr);
 
   core::awaitable<core::Result<core::MailClaim>> claim(core::SentMail mail, std::chrono::milliseconds lease, core::CallContext context) override;
   core::awaitable<core::Result<void>> extend(core::MessageId id, std::int64_t token, std::chrono::milliseconds lease, core::CallContext context) override;
@@ -40,20 +40,20 @@ class SqliteSentMails final : public core::SentMails {
   core::awaitable<core::Result<core::KnownIds>> known(std::vector<core::MessageId> ids, core::CallContext context) override;
 
   /// For Database::set_idle_work: forgets ids past their time, some at once. @return whether more may be left
-  bool purge_some(runtime::sqlite::Connection& connection) const;
+  bool purge_some(drivers::sqlite::Connection& connection) const;
 
  private:
-  SqliteSentMails(runtime::sqlite::Database& database, SentMailsOptions options, runtime::sqlite::LedgerBook* book)
+  SqliteSentMails(drivers::sqlite::Database& database, SentMailsOptions options, drivers::sqlite::LedgerBook* book)
       : database_(database), options_(options), book_(book) {}
 
-  runtime::sqlite::Database& database_;
+  drivers::sqlite::Database& database_;
   const SentMailsOptions options_;
-  runtime::sqlite::LedgerBook* book_;
+  drivers::sqlite::LedgerBook* book_;
 };
 
 /// How many sent mails wait for a recipient in a file that nobody serves, of any format.
-core::Result<std::int64_t> count_waiting_mails(runtime::sqlite::Connection& connection);
+core::Result<std::int64_t> count_waiting_mails(drivers::sqlite::Connection& connection);
 /// Whoever waits there is refused instead: he may have got his mail since. The format must be this version's or an earlier one.
-core::Result<void> give_up_waiting_mails(runtime::sqlite::Database& database);
+core::Result<void> give_up_waiting_mails(drivers::sqlite::Database& database);
 
 }  // namespace flexi::stores::sqlite

@@ -6,7 +6,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 #include "stores/sqlite/log_store.hpp"
 #include "stores/sqlite/user_store.hpp"
 
@@ -28,11 +28,11 @@ class StoreFixture {
   runtime::Metrics metrics;
   runtime::Shards shards{2};
   LogStoreOptions log_options{};
-  runtime::sqlite::DatabaseOptions database_options{.path = (folder_.path / "test.db").string()};
+  drivers::sqlite::DatabaseOptions database_options{.path = (folder_.path / "test.db").string()};
 
   StoreFixture() = default;
   void open() {
-    auto opened = runtime::sqlite::Database::open(database_options, runtime::LogSink::none(), metrics);
+    auto opened = drivers::sqlite::Database::open(database_options, runtime::LogSink::none(), metrics);
     if (!opened) throw std::runtime_error(opened.error().message);
     database_ = std::move(opened.value());
     users_ = std::move(open_user_store(*database_, runtime::LogSink::none()).value());
@@ -44,7 +44,7 @@ class StoreFixture {
     database_.reset();
   }
 
-  runtime::sqlite::Database& database() { return *database_; }
+  drivers::sqlite::Database& database() { return *database_; }
   core::UserStore& users() { return *users_; }
   core::LogStore& logs() { return *logs_; }
 
@@ -58,7 +58,7 @@ class StoreFixture {
   }
 
  private:
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<core::UserStore> users_;
   std::unique_ptr<core::LogStore> logs_;
 };

@@ -6,22 +6,22 @@
 #include <algorithm>
 
 #include "core/timestamp.hpp"
-#include "runtime/unicode.hpp"
+#include "runtime/text/unicode.hpp"
 
 namespace flexi::stores::sqlite {
 
 namespace {
 
-using runtime::sqlite::Atomicity;
-using runtime::sqlite::Connection;
-using runtime::sqlite::Database;
-using runtime::sqlite::Statement;
+using drivers::sqlite::Atomicity;
+using drivers::sqlite::Connection;
+using drivers::sqlite::Database;
+using drivers::sqlite::Statement;
 
 // What an e-mail is found by. SQLite folds ASCII letters alone: where there are others the column has the folded text, else NULL.
 #define FLEXI_EMAIL_KEY "coalesce(folded_email, lower(email))"
 
 // Columns as the contract names them. AUTOINCREMENT: a deleted user's id never becomes somebody else's.
-constexpr runtime::sqlite::Migration kUserMigrations[] = {
+constexpr drivers::sqlite::Migration kUserMigrations[] = {
     {1,
      "CREATE TABLE users(id INTEGER PRIMARY KEY AUTOINCREMENT, email TEXT NOT NULL UNIQUE, first_name TEXT NOT NULL DEFAULT '', "
      "last_name TEXT NOT NULL DEFAULT '', password TEXT NOT NULL, user_active INTEGER NOT NULL DEFAULT 0, "

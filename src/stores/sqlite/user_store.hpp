@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "core/user_store.hpp"
-#include "runtime/sqlite/database.hpp"
+#include "drivers/sqlite/database.hpp"
 
 namespace flexi::stores::sqlite {
 
@@ -12,6 +12,6 @@ namespace flexi::stores::sqlite {
 /// @param log    told which accounts share an e-mail
 /// @return unavailable where the file can't be written; conflict where a newer program wrote it
 /// Lifetime/threads: `database` outlives the store
-core::Result<std::unique_ptr<core::UserStore>> open_user_store(runtime::sqlite::Database& database, runtime::LogSink& log);
+core::Result<std::unique_ptr<core::UserStore>> open_user_store(drivers::sqlite::Database& database, runtime::LogSink& log);
 
 }  // namespace flexi::stores::sqlite

@@ -26,7 +26,7 @@ constexpr const char* kFirstFormat =
     "(3, '\u00c9mile@example.com', 'c', 0, 0), (4, '\u00e9mile@example.com', 'd', 0, 0), (5, 'ann@example.com', 'e', 0, 0);";
 
 TEST_F(SqliteUsers, AnOlderFormatOpensWholeAndTheStartNamesWhoSharesAnEmail) {
-  ASSERT_TRUE(database().write_now([](runtime::sqlite::Connection& connection) { return connection.execute(kFirstFormat); }));
+  ASSERT_TRUE(database().write_now([](drivers::sqlite::Connection& connection) { return connection.execute(kFirstFormat); }));
   for (int start = 0; start < 2; ++start) {
     runtime::LogSink log(runtime::LogLevel::warning, runtime::LogFormat::json);
     testing::internal::CaptureStderr();
@@ -50,7 +50,7 @@ TEST_F(SqliteUsers, ADeletedUsersIdIsNotGivenAgain) {
 }
 
 TEST_F(SqliteUsers, TheLookUpUsesAnIndex) {
-  ASSERT_TRUE(database().write_now([](runtime::sqlite::Connection& connection) -> core::Result<void> {
+  ASSERT_TRUE(database().write_now([](drivers::sqlite::Connection& connection) -> core::Result<void> {
     auto plan = connection.use("EXPLAIN QUERY PLAN SELECT * FROM users WHERE coalesce(folded_email, lower(email)) = ?1 ORDER BY email = ?2 DESC, id LIMIT 1");
     FLEXI_TRY(auto row, plan.step());
     EXPECT_TRUE(row);

@@ -2,7 +2,7 @@
 #include "transports/grpc/account.hpp"
 
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::transports::grpc {
 

@@ -4,7 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "transports/admission.hpp"
+#include "drivers/wire/admission.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/grpc/method.hpp"
 
 namespace flexi::transports::grpc {

@@ -5,8 +5,8 @@
 #include <deque>
 #include <list>
 
-#include "runtime/completion.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/grpc/wake.hpp"
 
 namespace flexi::transports::grpc {

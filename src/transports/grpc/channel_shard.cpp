@@ -5,7 +5,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
-#include "runtime/gzip.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/grpc/client_stream.hpp"
 
 namespace flexi::transports::grpc {

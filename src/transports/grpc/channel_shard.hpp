@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/balancer.hpp"
 #include "runtime/net/dial.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/grpc/client_connection.hpp"
 
 namespace flexi::transports::grpc {

@@ -2,12 +2,13 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/co_spawn.hpp>
 
-#include "runtime/completion.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/async/completion.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/grpc/asked.hpp"
 #include "transports/grpc/channel.hpp"
-#include "transports/grpc/codec.hpp"
 #include "transports/grpc/client_follow.hpp"
-#include "transports/json_codec.hpp"
+#include "transports/grpc/codec.hpp"
 
 namespace flexi::transports::grpc {
 

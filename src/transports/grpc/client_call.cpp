@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "runtime/gzip.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/grpc/client_connection.hpp"
 
 namespace flexi::transports::grpc {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 #include "transports/grpc/channel.hpp"
 #include "transports/grpc/fields.hpp"
 #include "transports/grpc/http2_connection.hpp"

@@ -6,7 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <deque>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 #include "transports/grpc/codec.hpp"
 #include "transports/grpc/wake.hpp"
 

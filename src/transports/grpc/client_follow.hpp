@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/grpc/channel.hpp"
 
 namespace flexi::transports::grpc {

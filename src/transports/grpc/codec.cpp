@@ -7,9 +7,10 @@
 #include <array>
 #include <mutex>
 
-#include "runtime/json.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/grpc/account.hpp"
-#include "transports/json_codec.hpp"
 
 namespace flexi::transports::grpc {
 

@@ -5,9 +5,10 @@
 #include <string>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/grpc/options.hpp"
-#include "transports/ingress.hpp"
 
 namespace flexi::transports::grpc {
 

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/grpc/channel.hpp"
 #include "transports/grpc/server.hpp"
 
@@ -47,7 +47,7 @@ core::awaitable<void> call_all(Run* run, int in_flight) {
   co_await run->channel->stop({});
 }
 
-void measure(const transports::Process& process, const std::string& endpoint, int in_flight, double seconds, std::size_t bytes) {
+void measure(const drivers::wire::Process& process, const std::string& endpoint, int in_flight, double seconds, std::size_t bytes) {
   auto channel = std::move(grpc::Channel::make({}, process, endpoint)).value();
   const auto begin = Clock::now();
   Run run{channel.get(), begin + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds)), std::string(bytes, 'x')};
@@ -60,7 +60,7 @@ void measure(const transports::Process& process, const std::string& endpoint, in
               at(0.99), run.failed);
 }
 
-std::unique_ptr<core::Server> serve(const transports::Process& process, const std::string& listen) {
+std::unique_ptr<core::Server> serve(const drivers::wire::Process& process, const std::string& listen) {
   grpc::MethodTable methods;
   methods.add_unary("/bench.Echo/Echo", [](grpc::ServerCall&, std::string request) { return echo(std::move(request)); });
   grpc::GrpcServerOptions options;
@@ -84,7 +84,7 @@ int main(int argc, char** argv) {
   const int first = mode == "call" ? 3 : 1;
   const auto number = [&](int i, double otherwise) { return argc > first + i ? std::atof(argv[first + i]) : otherwise; };
   runtime::Shards here(1);
-  const transports::Process process{metrics, readiness, log, here};
+  const drivers::wire::Process process{metrics, readiness, log, here};
   if (mode == "serve" && argc > 2) {
     auto server = serve(process, std::string("127.0.0.1:") + argv[2]);
     here.run(wait_for_ever());

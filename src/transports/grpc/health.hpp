@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/readiness.hpp"
+#include "runtime/telemetry/readiness.hpp"
 #include "transports/grpc/method.hpp"
 
 namespace flexi::transports::grpc {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/reply.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/grpc/allowance.hpp"
 
 namespace flexi::transports::grpc {

@@ -4,10 +4,10 @@
 #include <memory>
 #include <vector>
 
-#include "runtime/coroutine_pool.hpp"
+#include "runtime/async/coroutine_pool.hpp"
+#include "transports/grpc/http2_connection.hpp"
 #include "transports/grpc/server_shard.hpp"
 #include "transports/grpc/server_stream.hpp"
-#include "transports/grpc/http2_connection.hpp"
 
 namespace flexi::transports::grpc {
 

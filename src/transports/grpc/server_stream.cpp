@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/grpc/server_stream.hpp"
 
-#include "runtime/gzip.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/grpc/server_connection.hpp"
 
 namespace flexi::transports::grpc {

@@ -3,10 +3,10 @@
 
 #include <boost/asio/cancellation_signal.hpp>
 
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 #include "transports/grpc/fields.hpp"
-#include "transports/grpc/method.hpp"
 #include "transports/grpc/http2_connection.hpp"
+#include "transports/grpc/method.hpp"
 #include "transports/grpc/wire.hpp"
 
 namespace flexi::transports::grpc {

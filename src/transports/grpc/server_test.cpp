@@ -2,8 +2,8 @@
 // The server against peers that misbehave, frame by frame.
 #include <thread>
 
-#include "runtime/gzip.hpp"
 #include "runtime/net/stop_moment.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/grpc/raw_peer.hpp"
 #include "transports/grpc/test_methods.hpp"
 

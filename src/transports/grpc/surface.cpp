@@ -22,7 +22,7 @@ core::Result<core::CallContext> admit_call(const Surface& surface, const ServerC
 }
 
 void log_failure(const Surface& surface, const Asking& asking, const core::Error& error) {
-  transports::log_failure(surface.process.log, {asking.action, asking.id, asking.trace, asking.own_call}, error);
+  drivers::wire::log_failure(surface.process.log, {asking.action, asking.id, asking.trace, asking.own_call}, error);
 }
 
 Status refuse(const Surface& surface, ServerCall& call, Asking asking, const core::Error& error) {

@@ -10,7 +10,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <functional>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/grpc/channel.hpp"
 #include "transports/grpc/server.hpp"
 

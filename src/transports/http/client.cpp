@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "drivers/wire/json_codec.hpp"
 #include "transports/client_shards.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/client_codec.hpp"
 #include "transports/http/exchange.hpp"
 #include "transports/http/http.hpp"
 #include "transports/http/pipeline.hpp"
-#include "transports/json_codec.hpp"
 
 namespace flexi::transports::http {
 

@@ -5,11 +5,12 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "transports/body_text.hpp"
+#include "drivers/wire/body_text.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/response.hpp"
 #include "transports/http/routes.hpp"
-#include "transports/json_codec.hpp"
 
 namespace flexi::transports::http {
 

@@ -8,7 +8,7 @@
 #include <list>
 #include <memory>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 
 namespace flexi::transports::http {
 

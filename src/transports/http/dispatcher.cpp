@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/http/dispatcher.hpp"
 
-#include "runtime/json.hpp"
-#include "runtime/json_fault.hpp"
-#include "transports/body_text.hpp"
+#include "drivers/wire/body_text.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_fault.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/hooks.hpp"
-#include "transports/json_codec.hpp"
 
 namespace flexi::transports::http {
 

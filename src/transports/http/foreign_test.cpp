@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/gzip.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/http/client_codec.hpp"
 
 namespace flexi::transports::http {

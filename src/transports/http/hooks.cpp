@@ -3,8 +3,9 @@
 
 #include <algorithm>
 
-#include "runtime/json.hpp"
-#include "transports/content.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
 

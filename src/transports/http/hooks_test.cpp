@@ -6,9 +6,10 @@
 
 #include <fstream>
 
-#include "runtime/base64.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/base64.hpp"
 #include "tests/support/folder_test.hpp"
-#include "transports/content.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/client_codec.hpp"
 
 namespace flexi::transports::http {

@@ -7,9 +7,10 @@
 #include <vector>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/options.hpp"
-#include "transports/ingress.hpp"
 
 namespace flexi::transports::http {
 

@@ -8,12 +8,13 @@
 #include <mutex>
 
 #include "core/timestamp.hpp"
-#include "runtime/gzip.hpp"
-#include "runtime/json.hpp"
+#include "drivers/wire/json_codec.hpp"
 #include "runtime/net/stop_moment.hpp"
+#include "runtime/text/gzip.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/http.hpp"
 #include "transports/http/raw_client.hpp"
-#include "transports/json_codec.hpp"
 
 namespace flexi::transports::http {
 namespace {

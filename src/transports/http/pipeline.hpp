@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/reply.hpp"
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/dial.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/http/deadlines.hpp"
 #include "transports/http/options.hpp"
 

@@ -6,7 +6,8 @@
 #include <locale>
 #include <sstream>
 
-#include "transports/json_codec.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
 

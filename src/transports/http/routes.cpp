@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/request.hpp"
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::transports::http {
 

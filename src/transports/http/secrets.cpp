@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/http/secrets.hpp"
 
-#include "runtime/base64.hpp"
-#include "runtime/text_file.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::transports::http {
 

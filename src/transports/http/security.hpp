@@ -6,7 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "transports/admission.hpp"
+#include "drivers/wire/admission.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/head.hpp"
 #include "transports/http/response.hpp"
 

@@ -4,8 +4,9 @@
 #include <boost/beast/core/string.hpp>
 #include <charconv>
 
-#include "runtime/json.hpp"
-#include "transports/json_codec.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
 
@@ -63,10 +64,10 @@ ServerCodec::ServerCodec(const HttpServerOptions& options, const Ingress& ingres
 
 core::Result<void> ServerCodec::check_administrator(const Asker& asker) const {
   FLEXI_TRY(const auto from, judge(rules_, house_, asker));
-  return transports::check_administrator({.names = kNames, .from = from, .bearer = bearer_of(asker.authorization)}, house_);
+  return drivers::wire::check_administrator({.names = kNames, .from = from, .bearer = bearer_of(asker.authorization)}, house_);
 }
 
-std::string ServerCodec::id_of_refused(const Head& head, Target target) const { return transports::id_of_refused(claims_of(head, target), house_); }
+std::string ServerCodec::id_of_refused(const Head& head, Target target) const { return drivers::wire::id_of_refused(claims_of(head, target), house_); }
 
 core::Result<void> ServerCodec::read(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const {
   auto& request = plan.request;

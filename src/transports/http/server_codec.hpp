@@ -43,7 +43,7 @@ class ServerCodec {
   const AdminRules& rules() const { return rules_; }
   /// Nobody is asked: a login's token does not do.
   core::Result<void> check_administrator(const Asker& asker) const;
-  /// As transports::id_of_refused.
+  /// As drivers::wire::id_of_refused.
   std::string id_of_refused(const Head& head, Target target) const;
 
  private:

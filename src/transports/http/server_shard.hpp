@@ -5,7 +5,7 @@
 #include <string>
 
 #include "runtime/net/listener.hpp"
-#include "runtime/readiness.hpp"
+#include "runtime/telemetry/readiness.hpp"
 #include "transports/http/dispatcher.hpp"
 
 namespace flexi::transports::http {

@@ -8,8 +8,8 @@
 #include <charconv>
 #include <initializer_list>
 
-#include "runtime/base64.hpp"
-#include "runtime/hex.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/hex.hpp"
 
 namespace flexi::transports::http {
 

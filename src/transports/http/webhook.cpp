@@ -5,7 +5,8 @@
 #include <ctime>
 
 #include "core/timestamp.hpp"
-#include "transports/content.hpp"
+#include "drivers/wire/content.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/http/client_codec.hpp"
 #include "transports/http/signature.hpp"
 

@@ -6,7 +6,7 @@
 #include <array>
 
 #include "core/random.hpp"
-#include "runtime/hex.hpp"
+#include "runtime/text/hex.hpp"
 #include "transports/nats/inbox.hpp"
 
 namespace flexi::transports::nats {

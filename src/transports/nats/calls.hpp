@@ -5,8 +5,9 @@
 #include <string>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
-#include "transports/ingress.hpp"
+#include "transports/driver_names.hpp"
 
 // Calls between services over core NATS: a question to a subject, whose answer comes to the asker's own. Sources and destinations are in nats.hpp.
 

@@ -2,9 +2,10 @@
 #include <boost/asio/steady_timer.hpp>
 #include <unordered_map>
 
-#include "runtime/completion.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "runtime/async/completion.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/followed_events.hpp"
-#include "transports/json_codec.hpp"
 #include "transports/json_rpc.hpp"
 #include "transports/nats/calls.hpp"
 #include "transports/nats/inbox.hpp"

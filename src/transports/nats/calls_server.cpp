@@ -6,7 +6,7 @@
 #include <condition_variable>
 #include <unordered_set>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/json_rpc.hpp"
 #include "transports/nats/calls.hpp"
 #include "transports/nats/inbox.hpp"

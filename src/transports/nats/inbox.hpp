@@ -6,7 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "transports/nats/connection.hpp"
+#include "drivers/nats/connection.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::nats {
 

@@ -7,8 +7,9 @@
 #include <mutex>
 #include <thread>
 
-#include "runtime/log_sink.hpp"
-#include "transports/nats/connection.hpp"
+#include "drivers/nats/connection.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::nats {
 

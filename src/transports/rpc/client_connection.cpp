@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/rpc/client_connection.hpp"
 
+#include "drivers/wire/json_codec.hpp"
 #include "runtime/net/balancer.hpp"
-#include "transports/json_codec.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::rpc {
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "drivers/wire/admission.hpp"
 #include "flexiconnect.capnp.h"
-#include "transports/admission.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/rpc/registry.hpp"
 
 // core's values as they stand in schemas/flexiconnect.capnp. Reading may throw kj::Exception where a message's pointers

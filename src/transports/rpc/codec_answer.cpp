@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Answers, both ways.
-#include "runtime/json.hpp"
+#include "runtime/text/json.hpp"
 #include "transports/rpc/codec.hpp"
 
 namespace flexi::transports::rpc {

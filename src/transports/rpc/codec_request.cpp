@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "core/timestamp.hpp"
-#include "transports/json_codec.hpp"
+#include "drivers/wire/json_codec.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/rpc/codec.hpp"
 
 namespace flexi::transports::rpc {

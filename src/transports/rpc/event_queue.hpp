@@ -10,7 +10,7 @@
 
 #include "core/handler.hpp"
 #include "flexiconnect.capnp.h"
-#include "runtime/completion.hpp"
+#include "runtime/async/completion.hpp"
 
 namespace flexi::transports::rpc {
 

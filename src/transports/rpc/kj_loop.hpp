@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/completion.hpp"
-#include "runtime/log_sink.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::transports::rpc {
 

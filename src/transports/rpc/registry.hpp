@@ -5,7 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "transports/admission.hpp"
+#include "drivers/wire/admission.hpp"
+#include "transports/driver_names.hpp"
 
 namespace flexi::transports::rpc {
 

@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
-#include "transports/ingress.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/rpc/options.hpp"
 
 namespace flexi::transports::rpc {

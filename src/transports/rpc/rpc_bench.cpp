@@ -12,7 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/rpc/rpc.hpp"
 
 namespace asio = boost::asio;

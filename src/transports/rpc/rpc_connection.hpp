@@ -6,8 +6,8 @@
 #include <chrono>
 #include <string>
 
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/rpc/two_party_network.hpp"
 
 namespace flexi::transports::rpc {

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "runtime/coroutine_pool.hpp"
+#include "runtime/async/coroutine_pool.hpp"
 #include "runtime/net/listener.hpp"
 #include "transports/rpc/codec.hpp"
 #include "transports/rpc/kj_loop.hpp"

@@ -12,8 +12,8 @@
 #include <map>
 #include <mutex>
 
-#include "runtime/json.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/text/json.hpp"
 #include "transports/rpc/rpc.hpp"
 
 namespace flexi::transports::rpc {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unordered_map>
 
+#include "drivers/wire/json_codec.hpp"
 #include "runtime/net/dial.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/followed_events.hpp"
-#include "transports/json_codec.hpp"
 #include "transports/json_rpc.hpp"
 #include "transports/peer_client.hpp"
 #include "transports/ws/writer.hpp"

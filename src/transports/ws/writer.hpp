@@ -8,7 +8,7 @@
 #include <functional>
 #include <string>
 
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
 #include "transports/ws/websocket.hpp"
 
 namespace flexi::transports::ws {

@@ -5,8 +5,9 @@
 #include <string>
 
 #include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
-#include "transports/ingress.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/ws/options.hpp"
 
 namespace flexi::transports::ws {

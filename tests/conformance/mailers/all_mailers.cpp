@@ -14,7 +14,7 @@
 namespace flexi::conformance {
 namespace {
 
-using runtime::sqlite::Connection, runtime::sqlite::Database;
+using drivers::sqlite::Connection, drivers::sqlite::Database;
 
 constexpr std::size_t kQueueLimit = 4;
 
@@ -73,7 +73,7 @@ class MailboxUnderTest final : public OnDatabase {
         until.wait();
         return true;
       };
-      (void)co_await database.write(runtime::sqlite::Atomicity::single_statement, job, core::CallContext{});
+      (void)co_await database.write(drivers::sqlite::Atomicity::single_statement, job, core::CallContext{});
     };
     std::vector<std::future<void>> callers;
     callers.push_back(boost::asio::co_spawn(shards_.executor(0), write(*database_, gate, &started), boost::asio::use_future));

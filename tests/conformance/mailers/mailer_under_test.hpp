@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/mailer.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::conformance {
 

@@ -19,12 +19,12 @@ class SqliteUnderTest final : public StoreUnderTest {
   explicit SqliteUnderTest(std::filesystem::path folder) : file_(folder / "flexi.db") {}
 
   core::Result<void> open() override {
-    FLEXI_TRY(database_, runtime::sqlite::Database::open({.path = file_.string(), .write_queue_limit = kQueueLimit}, runtime::LogSink::none(), metrics_));
+    FLEXI_TRY(database_, drivers::sqlite::Database::open({.path = file_.string(), .write_queue_limit = kQueueLimit}, runtime::LogSink::none(), metrics_));
     FLEXI_TRY(users_, stores::sqlite::open_user_store(*database_, runtime::LogSink::none()));
     FLEXI_TRY(logs_, stores::sqlite::open_log_store(*database_, {}));
     FLEXI_TRY(keys_, stores::sqlite::SqliteIdempotencyStore::open(*database_, {}));
     FLEXI_TRY(mailbox_, mailers::mailbox::SqliteMailbox::open(*database_));
-    FLEXI_TRY(book_, runtime::sqlite::LedgerBook::open(*database_));
+    FLEXI_TRY(book_, drivers::sqlite::LedgerBook::open(*database_));
     FLEXI_TRY(sent_, stores::sqlite::SqliteSentMails::open(*database_, {}, book_.get()));
     database_->set_idle_work(stores::sqlite::LogUpkeep({}));
     return core::ok();
@@ -64,13 +64,13 @@ class SqliteUnderTest final : public StoreUnderTest {
     // Never destroyed: the database's thread may still be on its way out of its last post.
     static auto& waiting = *new runtime::Shards(1);
     std::vector<std::future<void>> callers;
-    auto write = [](runtime::sqlite::Database& database, std::shared_future<void> gate, std::promise<void>* started) -> core::awaitable<void> {
-      auto job = [gate, started](runtime::sqlite::Connection&) -> core::Result<bool> {
+    auto write = [](drivers::sqlite::Database& database, std::shared_future<void> gate, std::promise<void>* started) -> core::awaitable<void> {
+      auto job = [gate, started](drivers::sqlite::Connection&) -> core::Result<bool> {
         if (started) started->set_value();
         gate.wait();
         return true;
       };
-      (void)co_await database.write(runtime::sqlite::Atomicity::single_statement, job, core::CallContext{});
+      (void)co_await database.write(drivers::sqlite::Atomicity::single_statement, job, core::CallContext{});
     };
     std::promise<void> started;
     callers.push_back(boost::asio::co_spawn(waiting.executor(0), write(*database_, released, &started), boost::asio::use_future));
@@ -87,17 +87,17 @@ class SqliteUnderTest final : public StoreUnderTest {
   }
 
   void limit_pages(const char* pragma) {
-    ASSERT_TRUE(database_->write_now([&](runtime::sqlite::Connection& connection) { return connection.execute(pragma); }));
+    ASSERT_TRUE(database_->write_now([&](drivers::sqlite::Connection& connection) { return connection.execute(pragma); }));
   }
 
   std::filesystem::path file_;
   runtime::Metrics metrics_;
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<core::UserStore> users_;
   std::unique_ptr<core::LogStore> logs_;
   std::unique_ptr<stores::sqlite::SqliteIdempotencyStore> keys_;
   std::unique_ptr<mailers::mailbox::SqliteMailbox> mailbox_;
-  std::unique_ptr<runtime::sqlite::LedgerBook> book_;
+  std::unique_ptr<drivers::sqlite::LedgerBook> book_;
   std::unique_ptr<stores::sqlite::SqliteSentMails> sent_;
 };
 

@@ -37,7 +37,7 @@ class PostgresUnderTest final : public StoreUnderTest {
       said_ = error ? core::Result<void>(*error) : core::Result<void>(core::ok());
       healths_.notify_all();
     };
-    database_ = std::make_unique<runtime::postgres::Database>(runtime::postgres::PostgresOptions{.dsn = dsn(), .queue_limit = kQueueLimit}, threads_->executor(0),
+    database_ = std::make_unique<drivers::postgres::Database>(drivers::postgres::PostgresOptions{.dsn = dsn(), .queue_limit = kQueueLimit}, threads_->executor(0),
                                                               runtime::LogSink::none(), metrics_, heard);
     users_ = stores::postgres::open_user_store(*database_);
     ledger_ = stores::postgres::open_ledger(*database_);
@@ -102,7 +102,7 @@ class PostgresUnderTest final : public StoreUnderTest {
   }
   std::size_t under_way() {
     std::size_t count = 0;
-    threads_->run([](runtime::postgres::Database& database, std::size_t& out) -> core::awaitable<void> {
+    threads_->run([](drivers::postgres::Database& database, std::size_t& out) -> core::awaitable<void> {
       out = database.writes_under_way();
       co_return;
     }(*database_, count));
@@ -114,7 +114,7 @@ class PostgresUnderTest final : public StoreUnderTest {
   ::pid_t owner_;
   runtime::Metrics metrics_;
   std::unique_ptr<runtime::Shards> threads_;
-  std::unique_ptr<runtime::postgres::Database> database_;
+  std::unique_ptr<drivers::postgres::Database> database_;
   std::unique_ptr<core::UserStore> users_;
   std::unique_ptr<core::LedgerSource> ledger_;
   std::unique_ptr<core::SentMails> sent_mails_;

@@ -21,7 +21,7 @@
 #include "core/mailer.hpp"
 #include "core/sent_mails.hpp"
 #include "core/user_store.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::conformance {
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "amqp_fixture.hpp"
+#include "queues/embedded/embedded_queue.hpp"
 #include "runtime/net/test_certificates.hpp"
 #include "tests/support/nats_server.hpp"
 #include "transports.hpp"
@@ -11,7 +12,6 @@
 #include "transports/http/http.hpp"
 #include "transports/inproc/inproc.hpp"
 #include "transports/nats/calls.hpp"
-#include "transports/queue/embedded_queue.hpp"
 #include "transports/rpc/rpc.hpp"
 #include "transports/ws/ws.hpp"
 
@@ -23,7 +23,7 @@ namespace inproc = transports::inproc;
 namespace grpc = transports::grpc;
 namespace http = transports::http;
 namespace nats = transports::nats;
-namespace queue = transports::queue;
+namespace queue = queues::embedded;
 namespace rpc = transports::rpc;
 namespace ws = transports::ws;
 
@@ -86,7 +86,7 @@ class NetworkFixture : public TransportFixture, protected core::Transport {
 
   runtime::Metrics metrics_;
   runtime::Readiness readiness_;
-  transports::Process process_;
+  drivers::wire::Process process_;
   const Certificate tls_;  ///< null: in plain text
 };
 
@@ -233,9 +233,9 @@ class QueueFixture final : public TransportFixture {
   explicit QueueFixture(runtime::Shards& shards) : shards_(shards) {
     std::string name = std::filesystem::temp_directory_path() / "flexi-conformance-XXXXXX";
     folder_ = ::mkdtemp(name.data());
-    runtime::sqlite::DatabaseOptions options;
+    drivers::sqlite::DatabaseOptions options;
     options.path = folder_ + "/queue.db";
-    database_ = std::move(runtime::sqlite::Database::open(options, runtime::LogSink::none(), metrics_)).value();
+    database_ = std::move(drivers::sqlite::Database::open(options, runtime::LogSink::none(), metrics_)).value();
     queue_ = std::move(queue::EmbeddedQueue::open({.database = *database_, .shards = shards, .log = runtime::LogSink::none(), .metrics = metrics_}, {})).value();
   }
   ~QueueFixture() override {
@@ -252,7 +252,7 @@ class QueueFixture final : public TransportFixture {
   runtime::Shards& shards_;
   std::string folder_;
   runtime::Metrics metrics_;
-  std::unique_ptr<runtime::sqlite::Database> database_;
+  std::unique_ptr<drivers::sqlite::Database> database_;
   std::unique_ptr<queue::EmbeddedQueue> queue_;
 };
 

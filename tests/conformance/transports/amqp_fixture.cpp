@@ -4,19 +4,19 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
+#include "queues/rabbitmq/amqp.hpp"
 #include "tests/support/rabbitmq.hpp"
-#include "transports/amqp/amqp.hpp"
 
 namespace flexi::conformance {
 
 namespace {
 
-namespace amqp = transports::amqp;
+namespace amqp = queues::rabbitmq;
 
 /// A server is served when it consumes: until then a message waits in its queue, and a caller with it.
 class Transport final : public core::Transport {
  public:
-  Transport(amqp::AmqpOptions options, transports::Process process) : inner_(std::move(amqp::make_transport(std::move(options), process)).value()) {}
+  Transport(amqp::AmqpOptions options, drivers::wire::Process process) : inner_(std::move(amqp::make_transport(std::move(options), process)).value()) {}
   core::Via via() const override { return inner_->via(); }
   core::Result<std::unique_ptr<core::Client>> connect(std::string endpoint) override { return inner_->connect(std::move(endpoint)); }
   core::Result<std::unique_ptr<core::Server>> serve(core::Handler& handler) override {

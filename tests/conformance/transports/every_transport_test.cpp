@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "apps/all_transports.hpp"
+#include "apps/server/all_transports.hpp"
 #include "transports.hpp"
 
 namespace flexi::conformance {
@@ -53,7 +53,7 @@ TEST(EveryTransport, ThatTheProductServesOrReachesIsUnderTest) {
     EXPECT_TRUE(product.connect(one.server->endpoint()));
     if (one.via == Via::rpc) EXPECT_TRUE(product.connect("go" + one.server->endpoint()));
   }
-  EXPECT_EQ(served, own_sockets) << "src/apps/all_transports.cpp and tests/conformance/transports/all_transports.cpp name the same";
+  EXPECT_EQ(served, own_sockets) << "src/apps/server/all_transports.cpp and tests/conformance/transports/all_transports.cpp name the same";
   process.shards.run(stop_all(&listening));
 }
 

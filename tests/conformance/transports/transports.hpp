@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/transport.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/async/shards.hpp"
 
 namespace flexi::conformance {
 

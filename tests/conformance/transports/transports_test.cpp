@@ -17,11 +17,11 @@
 #include <set>
 #include <sstream>
 
-#include "transports.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/json.hpp"
-#include "runtime/log_sink.hpp"
-#include "runtime/task_scope.hpp"
+#include "runtime/async/task_scope.hpp"
+#include "runtime/telemetry/log_sink.hpp"
+#include "runtime/text/json.hpp"
+#include "transports.hpp"
 
 namespace flexi::conformance {
 namespace {

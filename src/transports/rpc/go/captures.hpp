@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/hex.hpp"
+#include "runtime/text/hex.hpp"
 
 namespace flexi::transports::rpc::go {
 

@@ -5,8 +5,9 @@
 #include <boost/asio/post.hpp>
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/json_codec.hpp"
 #include "runtime/net/balancer.hpp"
-#include "transports/json_codec.hpp"
+#include "transports/driver_names.hpp"
 #include "transports/rpc/go/gob_shape.hpp"
 
 namespace flexi::transports::rpc::go {
@@ -99,7 +100,7 @@ GobReader::Step GoConnection::read_answer() {
   } else {
     ActionReply answer;
     step = read_message(reader_, answer);
-    reply = {std::string(answer.message), std::string(answer.data),   std::string(answer.next), std::string(answer.login_token), answer.duplicate,
+    reply = {std::string(answer.message), std::string(answer.data),   std::string(answer.next), std::string(answer.login_token), answer.duplicate, false,
              std::string(answer.way),     std::string(answer.remarks)};
   }
   if (step == GobReader::Step::need_more || step == GobReader::Step::malformed) return step;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <deque>
 
-#include "runtime/json.hpp"
-#include "runtime/typed_values.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
 #include "transports/rpc/go/json_frames.hpp"
 #include "transports/rpc/go/server_codec.hpp"
 

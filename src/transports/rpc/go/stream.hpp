@@ -7,8 +7,8 @@
 #include <functional>
 #include <string>
 
+#include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
-#include "runtime/task_scope.hpp"
 #include "transports/rpc/incoming.hpp"
 
 namespace flexi::transports::rpc::go {

@@ -1,0 +1,406 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/config/settings.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <set>
+
+#include "apps/config/as_meant.hpp"
+#include "apps/server/alerting.hpp"
+#include "apps/server/all_transports.hpp"
+#include "apps/server/endpoints.hpp"
+#include "apps/server/services.hpp"
+#include "runtime/config/service_links.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/net/address.hpp"
+#include "runtime/text/text_file.hpp"
+#include "runtime/text/url_login.hpp"
+#include "transports/http/hooks.hpp"
+
+namespace flexi::apps {
+
+namespace {
+
+constexpr std::size_t kMaxFileBytes = 4 << 20;
+constexpr std::string_view kCertificate = "-----BEGIN CERTIFICATE-----";
+constexpr std::pair<std::string_view, runtime::LogLevel> kLevels[] = {
+    {"debug", runtime::LogLevel::debug}, {"info", runtime::LogLevel::info}, {"warning", runtime::LogLevel::warning}, {"error", runtime::LogLevel::error}};
+constexpr std::pair<std::string_view, runtime::LogFormat> kFormats[] = {
+    {"auto", runtime::LogFormat::automatic}, {"json", runtime::LogFormat::json}, {"human", runtime::LogFormat::human}};
+
+template <class Table>
+auto find(const Table& table, std::string_view name) {
+  return std::find_if(std::begin(table), std::end(table), [&](auto& entry) { return entry.first == name; });
+}
+
+void append(runtime::Problems& all, const runtime::Problems& more) { all.insert(all.end(), more.begin(), more.end()); }
+
+core::Result<void> check_endpoint(const std::string& endpoint, const core::Scheme& scheme) {
+  if (scheme.check) return scheme.check(endpoint);
+  FLEXI_TRY(runtime::net::parse_endpoint(endpoint, scheme.name, scheme.port));
+  return core::ok();
+}
+
+void check_endpoints(runtime::Problems& problems, const std::string& key, const std::vector<std::string>& endpoints) {
+  std::set<core::Via> seen;
+  for (auto& endpoint : endpoints) {
+    const auto scheme = core::scheme_of(endpoint);
+    if (!scheme) problems.push_back({key, "\"" + runtime::without_login(endpoint) + "\" is no endpoint such as http://127.0.0.1:8083"});
+    else if (auto checked = check_endpoint(endpoint, *scheme); !checked) problems.push_back({key, checked.error().message});
+    else if (!seen.insert(scheme->via).second) problems.push_back({key, "has two endpoints for " + std::string(core::to_string(scheme->via)) + ": give one name that has several addresses"});
+  }
+}
+
+/// Two listeners of one process can't have one address, nor one of them all addresses of the other's port.
+void check_addresses(runtime::Problems& problems, const Settings& settings) {
+  std::vector<std::pair<std::string, boost::asio::ip::tcp::endpoint>> taken;
+  settings.each_transport([&](auto& transport) {
+    const auto& listen = transport.listen();
+    auto parsed = runtime::net::parse_listen(listen, core::default_port(transport.via()));
+    if (listen.empty() || !parsed || parsed.value().port() == 0) return;  // what is wrong is told elsewhere; port 0 gets a free one
+    const auto& own = parsed.value();
+    const auto key = std::string(core::to_string(transport.via())) + ".listen";
+    for (auto& [other, endpoint] : taken)
+      if (endpoint.port() == own.port() && (endpoint.address() == own.address() || endpoint.address().is_unspecified() || own.address().is_unspecified()))
+        problems.push_back({key, listen + " is taken by " + other + ": give each listener its own port"});
+    taken.emplace_back(key, own);
+  });
+}
+
+/// @param marker what the file must hold; empty: a text
+void check_file(runtime::Problems& problems, const char* key, const std::string& file, std::string_view marker) {
+  if (file.empty()) return;
+  std::ifstream in(file, std::ios::binary);
+  std::string text;
+  if (in) text.assign(std::istreambuf_iterator<char>(in), {});
+  if (!in) return problems.push_back({key, "can't read " + file});
+  if (marker.empty()) {
+    if (runtime::trimmed(text).empty()) problems.push_back({key, file + " is empty"});
+    return;
+  }
+  // What reads such a file skips a first line that does not begin with dashes, and the certificate below it.
+  const auto start = runtime::start_of_text(text);
+  if (start.encoding != runtime::Encoding::utf8 || (start.mark_bytes > 0 && text.starts_with("\xEF\xBB\xBF-----")))
+    problems.push_back({key, file + " begins with a byte-order mark, or is UTF-16: save it as UTF-8 without a mark"});
+  else if (text.find(marker) == text.npos)
+    problems.push_back({key, file + " is no PEM file of what it must hold: there is no " + std::string(marker)});
+}
+
+/// The settings that name the files of one end of TLS.
+struct TlsKeys {
+  const char *certificate = "", *key = "", *ca = "";
+};
+
+void check_tls(runtime::Problems& problems, runtime::net::Tls::End end, const runtime::net::TlsFiles& files, const TlsKeys& keys) {
+  const auto before = problems.size();
+  check_file(problems, keys.ca, files.ca_file, kCertificate);
+  check_file(problems, keys.certificate, files.certificate_file, kCertificate);
+  check_file(problems, keys.key, files.key_file, "PRIVATE KEY-----");
+  if (problems.size() != before || (files.certificate_file.empty() && (files.ca_file.empty() || end == runtime::net::Tls::End::server))) return;
+  // Each can be read: do they belong together, and are they valid?
+  for (auto& problem : runtime::net::Tls::check(end, files))
+    problems.push_back({problem.path == "ca_file" ? keys.ca : problem.path == "key_file" ? keys.key : keys.certificate, problem.message});
+}
+
+/// Source: the contract's host names and credentials of a container network
+void find_servers_in_containers(Settings& settings, const RoleTraits& traits) {
+  if (traits.broker || traits.listener) settings.amqp.url = "amqp://guest:guest@rabbitmq";
+  settings.each_database([&](auto& database) {
+    if (traits.keeps & database.kKind.keeps) database.url() = database.kKind.in_containers;
+  });
+  if (traits.runs("mail")) settings.smtp.host = "mailhog";
+}
+
+std::string links_ignored(const std::vector<std::string>& links) {
+  std::string text = "is Kubernetes' own, of a service with that name, and no setting";
+  if (links.size() > 1) text += "; so are " + std::to_string(links.size() - 1) + " more";
+  return text + " (enableServiceLinks: false leaves them out)";
+}
+
+}  // namespace
+
+PeerOptions::PeerOptions(Profile profile) {
+  for (auto& service : kServices) {
+    const auto& role = traits_of({service.name});
+    const auto host = std::string(service.name) + "-service";
+    if (profile == Profile::host) services[service.name] = {"http://" + role.http, "grpc://" + role.grpc, "rpc://" + role.rpc};
+    else services[service.name] = {"http://" + host + ":80", "grpc://" + host + ":50001", "rpc://" + host + ":5001"};
+  }
+}
+
+void PeerOptions::describe(runtime::OptionVisitor& v) {
+  for (auto& [name, endpoints] : services) v.field(name, endpoints, find_service(name)->peers_doc, {.audience = runtime::kEveryday});
+  v.field("order", order, "Transports by which the listener, and all that reads, call these services, in the order in which they are tried");
+}
+
+runtime::Problems PeerOptions::validate() const {
+  runtime::Problems problems;
+  for (auto& [name, endpoints] : services) check_endpoints(problems, std::string(name), endpoints);
+  for (auto& name : order)
+    if (auto via = core::via_from(name); !via || via == core::Via::automatic || via == core::Via::inproc || via == core::Via::amqp)
+      problems.push_back({"order", "\"" + name + "\" is no transport between processes, such as http, grpc, rpc"});
+  return problems;
+}
+
+Settings Settings::of(Role role, Profile profile) {
+  Settings settings;
+  const auto& traits = traits_of(role);
+  settings.role = role;
+  settings.http.listen = traits.http_listen(profile);
+  settings.grpc.listen = traits.grpc_listen(profile);
+  settings.rpc.listen = traits.rpc_listen(profile);
+  if (role == Role::front_end) settings.front_end.broker_url = "http://localhost:8080";  // its own address is no broker's
+  if (profile == Profile::container) {
+    settings.profile = "container";
+    settings.peers = PeerOptions(profile);
+  }
+  if (role == Role::all_in_one) return settings;
+  settings.data_dir += "-" + std::string(traits.command);
+  if (profile == Profile::container) find_servers_in_containers(settings, traits);
+  return settings;
+}
+
+
+void Settings::describe(runtime::OptionVisitor& v) {
+  v.field("profile", profile, "container changes default addresses, and nothing else: a service listens on 0.0.0.0:80 (gRPC 50001, RPC 5001) and finds the others as authentication-service, "
+          "logger-service, mail-service, rabbitmq, mongo, mailhog", {.never_empty = true, .one_of = "host, container", .audience = runtime::kEveryday});
+  v.field("data_dir", data_dir, "Folder for all that this process stores; each process needs its own", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("storage", storage, "embedded keeps what no database is named for in the data folder; auto does so where everything is one process, and else wants a database",
+          {.never_empty = true, .one_of = "auto, embedded", .audience = runtime::kEveryday});
+  v.field("admin_token_file", admin_token_file, "File with the administrator's token, which reading and administering want unless the process listens on loopback only", {.audience = runtime::kEveryday});
+  v.field("admin_token_always", admin_token_always, "Want that token on loopback, too: set it behind a proxy on this machine", {.audience = runtime::kEveryday});
+  v.field("example_user", example_user, "Create the user admin@example.com where there are no users; auto: only where this process listens on loopback only",
+          {.never_empty = true, .one_of = "auto, yes, no", .audience = runtime::kEveryday});
+  v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
+  v.field("log_level", log_level, "Least important messages of the program that are printed", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
+  v.field("log_format", log_format, "json prints one object a line, human is for reading; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human", .audience = runtime::kEveryday});
+  v.field("stop_grace", stop_grace, "When the process is stopped: how long running requests may take to end; Docker kills it after 10 s", {.least = 0, .most = std::chrono::hours(1)});
+  v.group("peers", "Services that run in other processes", peers);
+  v.group("tls", "Certificates for HTTP, gRPC and RPC; those in grpc, grpc_client and amqp win where they are set", tls);
+  each_transport([&v](auto& transport) { transport.describe(v); });
+  v.group("amqp", "RabbitMQ", amqp);
+  v.group("spool", "Where accepted messages wait while RabbitMQ is down", spool);
+  v.group("broker", "How requests go, and how many", broker);
+  v.sections("actions", "Action of your own", "url, to", actions, {.route = broker.custom});
+  v.group("authentication", "Logins, passwords and tokens", authentication);
+  each_database([&v](auto& database) { database.describe(v); });
+  v.group("logger", "Readers that follow the log", logger);
+  v.group("logs", "Log entries in the data folder", logs);
+  v.group("idempotency", "Idempotency keys", idempotency);
+  v.group("published", "Messages on their way through RabbitMQ", published);
+  v.group("mail", "Writing and rendering mails", mail);
+  v.group("mailbox", "Mails that are caught and not sent", mailbox);
+  v.group("smtp", "The SMTP server that mails are sent to", smtp);
+  v.group("sent_mails", "Mails that were sent by SMTP", sent_mails);
+  v.group("queue", "The embedded queue, which is used where there is no RabbitMQ", queue);
+  v.group("front_end", "The page", front_end);
+  v.group("alerts", "Who is told when something goes wrong (docs/alerts.md)", alerts);
+  v.group("lab", "Racing the transports (docs/lab.md)", lab);
+}
+
+runtime::Problems Settings::validate() const {
+  auto problems = runtime::check_fields(*this);
+  if (const auto wanted = missing_destination(); storage == "auto" && !wanted.empty())
+    problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or \"embedded\" keeps its data in data_dir"});
+  if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "wants a token: set admin_token_file"});
+  check_addresses(problems, *this);
+  append_problems(problems, "peers", peers.validate());
+  append_problems(problems, "tls", tls.validate());
+  each_transport([&problems](auto& transport) { append(problems, transport.validate()); });
+  if (has_rabbitmq()) append_problems(problems, "amqp", amqp.validate());
+  else if (role == Role::listener) problems.push_back({"amqp.url", "is missing: the listener consumes RabbitMQ's queues, amqp://user:password@host:5672"});
+  append_problems(problems, "spool", spool.validate());
+  append_problems(problems, "broker", broker.validate());
+  // What the broker accepts and its own ways on refuse would become a dead letter.
+  if (broker.max_payload_bytes > rpc_client.max_request_bytes)
+    problems.push_back({"broker.max_payload_bytes", "must be at most rpc_client.max_request_bytes: RPC could not carry what was accepted"});
+  if (has_rabbitmq() && broker.max_payload_bytes > amqp.max_body_bytes)
+    problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes: RabbitMQ's messages could not carry what was accepted"});
+  append_problems(problems, "actions", services::broker::validate(actions));
+  append_problems(problems, "actions", check_endpoints(actions));
+  for (auto& name : added_actions())
+    if (actions.contains(name)) problems.push_back({"actions." + name, "is taken: an action of your own needs another name"});
+  if (!has_rabbitmq() && (traits_of(role).broker || traits_of(role).listener))
+    for (auto& [name, action] : actions)
+      if (action.has_own_consumer()) problems.push_back({"actions." + name + ".url", "a consumer of your own wants RabbitMQ: set amqp.url"});
+  append_problems(problems, "authentication", authentication.validate());
+  each_database([&problems](auto& database) { database.validate(problems); });
+  if (traits_of(role).runs(kAuthentication) && has_postgres()) append_problems(problems, "authentication", authentication.validate_for_contract_table());
+  append_problems(problems, "logger", logger.validate());
+  append_problems(problems, "logs", logs.validate());
+  append_problems(problems, "idempotency", idempotency.validate());
+  append_problems(problems, "published", published.validate());
+  append_problems(problems, "mail", mail.validate());
+  append_problems(problems, "mailbox", mailbox.validate());
+  append_problems(problems, "smtp", smtp.validate());
+  append_problems(problems, "sent_mails", sent_mails.validate());
+  if (mail.delivery == "smtp" && !smtp.configured()) problems.push_back({"mail.delivery", "smtp wants a server: set smtp.host (MAIL_HOST)"});
+  append_problems(problems, "queue", queue.validate());
+  append_problems(problems, "front_end", front_end.validate());
+  append_problems(problems, "lab", lab.validate());
+  append_problems(problems, "alerts", alerts.validate());
+  append_problems(problems, "alerts", check_alerts(alerts));
+  return problems;
+}
+
+runtime::Problems Settings::check_files() const {
+  using runtime::net::Tls;
+  runtime::Problems problems;
+  check_file(problems, "admin_token_file", admin_token_file, "");
+  check_tls(problems, Tls::End::server, {tls.certificate_file, tls.key_file, tls.client_ca_file}, {"tls.certificate_file", "tls.key_file", "tls.client_ca_file"});
+  check_tls(problems, Tls::End::client, {.ca_file = tls.ca_file}, {.ca = "tls.ca_file"});
+  if (!grpc.listen.empty()) check_tls(problems, Tls::End::server, {grpc.certificate_file, grpc.key_file}, {"grpc.certificate_file", "grpc.key_file"});
+  check_tls(problems, Tls::End::client, {grpc_client.certificate_file, grpc_client.key_file, grpc_client.ca_file},
+            {"grpc_client.certificate_file", "grpc_client.key_file", "grpc_client.ca_file"});
+  if (has_rabbitmq())
+    check_tls(problems, Tls::End::client, {amqp.tls_certificate_file, amqp.tls_key_file, amqp.tls_ca_file},
+              {"amqp.tls_certificate_file", "amqp.tls_key_file", "amqp.tls_ca_file"});
+  if (smtp.configured()) check_file(problems, "smtp.ca_file", smtp.ca_file, kCertificate);
+  for (auto& [name, action] : actions) {
+    using transports::http::Secrets;
+    if (!action.secret_file.empty())
+      if (auto secrets = Secrets::open(action.secret_file, Secrets::Form::standard); !secrets) problems.push_back({"actions." + name + ".secret_file", secrets.error().message});
+    if (!action.hook_secret_file.empty())
+      if (auto usable = transports::http::Hooks::check({name, action.hook, action.hook_secret_file}); !usable) problems.push_back({"actions." + name + ".hook_secret_file", usable.error().message});
+  }
+  if (traits_of(role).runs(kAuthentication)) {
+    check_file(problems, "authentication.common_passwords_file", authentication.common_passwords_file, "");
+    if (const auto& key = authentication.token_key_file; !key.empty())
+      if (auto tokens = services::authentication::Tokens::open(key, authentication.token_options()); !tokens)
+        problems.push_back({"authentication.token_key_file", tokens.error().message});
+  }
+  return problems;
+}
+
+runtime::LogLevel Settings::level() const { return find(kLevels, log_level)->second; }
+runtime::LogFormat Settings::format() const { return find(kFormats, log_format)->second; }
+
+bool Settings::listens_on_loopback() const {
+  bool all = true;
+  each_transport([&all](auto& transport) {
+    const auto& listen = transport.listen();
+    const auto host = listen.substr(0, listen.rfind(':'));
+    all = all && (listen.empty() || host == "localhost" || host == "[::1]" || host.starts_with("127."));
+  });
+  return all;
+}
+
+stores::Kept Settings::elsewhere() const {
+  stores::Kept all = 0;
+  each_elsewhere([&all](auto&, stores::Kept kept) { all |= kept; });
+  return all;
+}
+
+std::string Settings::missing_destination() const {
+  const auto& traits = traits_of(role);
+  if (traits.services.size() != 1) return "";
+  if (traits.runs("mail")) return mails_go_by_smtp() ? "" : "SMTP server: name one with smtp.host (MAIL_HOST)";
+  std::string missing;
+  each_database([&](auto& database) {
+    const auto& kind = database.kKind;
+    if (traits.keeps & kind.keeps & ~elsewhere()) missing.append(missing.empty() ? "database: name a " : ", or a ").append(kind.product).append(" with ").append(kind.setting);
+  });
+  return missing;
+}
+
+bool Settings::embeds() const {
+  const auto& traits = traits_of(role);
+  return traits.broker || (traits.keeps & ~elsewhere());
+}
+
+std::vector<core::Via> Settings::listening() const {
+  std::vector<core::Via> vias;
+  each_transport([&vias](auto& transport) {
+    if (!transport.listen().empty()) vias.push_back(transport.via());
+  });
+  return vias;
+}
+
+std::string Settings::local_url() const {
+  std::string listen = http.listen;
+  const auto colon = listen.rfind(':');
+  if (colon == listen.npos || colon + 1 == listen.size() || listen.substr(colon) == ":0") listen = traits_of(role).http;
+  // "Every address" is for listening; it is reached on loopback.
+  if (listen.starts_with("0.0.0.0:")) listen.replace(0, 7, "127.0.0.1");
+  if (listen.starts_with("[::]:")) listen.replace(0, 4, "[::1]");
+  return (tls.certificate_file.empty() ? "http://" : "https://") + listen;
+}
+
+runtime::net::TlsFiles Settings::tls_served(core::Via via) const {
+  runtime::net::TlsFiles files{tls.certificate_file, tls.key_file, tls.client_ca_file};
+  if (via == core::Via::grpc && !grpc.certificate_file.empty()) files.certificate_file = grpc.certificate_file, files.key_file = grpc.key_file;
+  return files;
+}
+
+runtime::net::TlsFiles Settings::tls_called(core::Via via) const {
+  runtime::net::TlsFiles files{tls.certificate_file, tls.key_file, tls.ca_file, tls.verify};
+  const auto prefer = [&files](const std::string& certificate, const std::string& key, const std::string& ca, bool verify) {
+    if (!certificate.empty()) files.certificate_file = certificate, files.key_file = key;
+    if (!ca.empty()) files.ca_file = ca;
+    files.verify = files.verify && verify;
+  };
+  if (via == core::Via::grpc) prefer(grpc_client.certificate_file, grpc_client.key_file, grpc_client.ca_file, grpc_client.verify_peer);
+  if (via == core::Via::amqp) prefer(amqp.tls_certificate_file, amqp.tls_key_file, amqp.tls_ca_file, amqp.tls_verify);
+  return files;
+}
+
+namespace {
+
+/// The settings file as text; where it can't be had, why.
+void read_file(const std::string& file, bool asked_for, runtime::ConfigSources& sources, LoadedSettings& loaded) {
+  auto text = runtime::read_text_file(file, kMaxFileBytes);
+  if (text) {
+    sources.file_name = file;
+    sources.toml = std::move(text.value());
+    return;
+  }
+  const auto& error = text.error();
+  const std::string why(runtime::trimmed(std::string_view(error.message).substr(error.message.find_first_of(" ,", runtime::expand_home(file).size()) + 1)));
+  // Who named none may stand in a folder where another's lies.
+  if (asked_for || error.kind != core::ErrorKind::unavailable) loaded.problems.push_back({file, why});
+  else loaded.settings.warnings.push_back({file, why + ". It is ignored"});
+}
+
+}  // namespace
+
+LoadedSettings load_settings(Role role, const std::string& config_file, std::vector<std::pair<std::string, std::string>> flags) {
+  LoadedSettings loaded{.settings = Settings::of(role)};
+  runtime::ConfigSources sources;
+  sources.environment = runtime::process_environment();
+  const auto links = runtime::drop_service_links(sources.environment);
+  sources.flags = std::move(flags);
+  std::string file = config_file;
+  if (auto it = sources.environment.find("FLEXI_CONFIG"); file.empty() && it != sources.environment.end()) file = it->second;
+  // Settings of the command line's client side, not of the server.
+  for (auto* name : {"FLEXI_CONFIG", "FLEXI_URL"}) sources.environment.erase(name);
+  const bool asked_for = !file.empty();
+  if (!asked_for) file = "flexiconnect.toml";
+  if (asked_for || std::filesystem::exists(file)) read_file(file, asked_for, sources, loaded);
+  auto warnings = std::exchange(loaded.settings.warnings, {});
+  if (!links.empty()) warnings.push_back({links.front(), links_ignored(links)});
+  runtime::Problems doubts;
+  std::map<std::string, std::string> origins;
+  const auto read = [&] { return runtime::read_config([&](runtime::OptionVisitor& v) { loaded.settings.describe(v); }, sources, &doubts, &origins); };
+  auto problems = read();
+  const auto profile = loaded.settings.profile == "container" ? Profile::container : Profile::host;
+  if (profile == Profile::container) {
+    // Known only now: which defaults the rest stands on.
+    loaded.settings = Settings::of(role, profile);
+    problems = read();
+  }
+  append(loaded.problems, problems);
+  read_as_meant(loaded.settings, Settings::of(role, profile));
+  append(warnings, doubts);
+  append(warnings, doubt_endpoints(loaded.settings.actions));
+  loaded.settings.warnings = std::move(warnings);
+  // Values that could not be read keep their defaults, so the rest can be judged in the same run.
+  for (auto& problem : loaded.settings.validate()) {
+    const auto origin = origins.find(problem.path);
+    loaded.problems.push_back({problem.path, problem.message + (origin == origins.end() ? "" : " (" + origin->second + ")")});
+  }
+  return loaded;
+}
+
+}  // namespace flexi::apps

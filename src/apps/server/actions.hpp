@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/server/custom_actions.hpp"
+#include "apps/server/deliveries.hpp"
+#include "apps/server/process.hpp"
+#include "apps/server/queueing.hpp"
+#include "apps/server/sources.hpp"
+#include "runtime/async/task_scope.hpp"
+
+namespace flexi::apps {
+
+/// The actions of the user's own, with all that they lead to and come from. They may be replaced while messages are under way: each ends by
+/// the set that it began with, which is kept for as long as a request may take.
+/// Lifetime/threads: opened, replaced and stopped one at a time; asked by any thread
+class Actions {
+ public:
+  explicit Actions(Process& process);
+  ~Actions();
+  /// Makes the client of a service: of `url`, and of an entry of `to`.
+  struct Connect {
+    ConnectForeign service;
+    ConnectDestination destination;
+  };
+  /// @param broker  whether callers and sources bring messages here; else they are only delivered
+  core::Result<void> open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage, bool broker);
+  /// Reads the sources.
+  void start() { sources_.start(); }
+
+  std::vector<services::broker::BrokerAction> broker_actions() const;
+  /// Where the listener takes a message; null: it is of none of these.
+  core::Handler* service_of(std::string_view action) const;
+  bool is_protected(const std::string& action) const;
+  const services::broker::CustomActions& options() const { return now().options; }
+
+  /// Gives the broker its routes, and gets those before them.
+  using Route = std::function<std::shared_ptr<void>(std::vector<services::broker::BrokerAction>)>;
+  /// @param options validated
+  /// @param route   null: there is no broker here
+  /// @return what can't be without a restart; then nothing has changed
+  core::awaitable<core::Result<void>> replace(services::broker::CustomActions options, Route route);
+
+  std::vector<Sources::Status> sources() const { return sources_.status(); }
+  std::vector<Deliveries::Status> destinations() const { return now().deliveries->status(); }
+  core::awaitable<void> stop_sources(core::StopOptions options) { return sources_.stop(options); }
+  core::awaitable<void> stop(const StopTime& time);
+
+ private:
+  struct Set {
+    services::broker::CustomActions options;
+    std::unique_ptr<CustomServices> services;
+    std::unique_ptr<Deliveries> deliveries;
+  };
+  struct Retired {
+    std::unique_ptr<Set> set;
+    std::shared_ptr<void> routes;
+    std::chrono::steady_clock::time_point until;
+  };
+  class SourceEntrance;
+
+  const Set& now() const { return *now_.load(std::memory_order_acquire); }
+  core::Result<std::unique_ptr<Set>> make(services::broker::CustomActions options, const Set* before);
+  core::Handler* queue_of(std::string_view action) const;
+  core::awaitable<void> end_retired();
+
+  Process& process_;
+  Connect connect_;
+  Queueing* queueing_ = nullptr;
+  runtime::policies::CircuitOptions circuit_{};
+  std::chrono::milliseconds longest_request_{0};
+  std::chrono::milliseconds grace_{0};
+  std::atomic<const Set*> now_{nullptr};
+  std::unique_ptr<Set> set_;
+  std::vector<Retired> retired_;
+  std::map<std::string, std::unique_ptr<SourceEntrance>> entrances_;
+  Sources sources_;
+  runtime::TaskScope scope_;
+  boost::asio::steady_timer tick_;
+  bool stopping_ = false;
+};
+
+}  // namespace flexi::apps

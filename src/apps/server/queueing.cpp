@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/server/queueing.hpp"
+
+#include <algorithm>
+
+#include "apps/server/services.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+using Sights = std::map<std::string, services::broker::QueueSight>;
+
+/// What waits in RabbitMQ, by action.
+core::awaitable<Result<Sights>> sights_of(queues::rabbitmq::AmqpTransport* rabbitmq, core::CallContext context) {
+  using Role = queues::rabbitmq::QueueDepth::Role;
+  auto depths = co_await rabbitmq->depths(std::move(context));
+  if (!depths) co_return depths.error();
+  Sights all;
+  for (auto& depth : depths.value()) {
+    if (!depth.known) co_return core::unavailable("RabbitMQ's queue " + depth.queue + " has no leader: what waits there is not known");
+    auto& sight = all[depth.action];
+    (depth.role == Role::dead ? sight.dead : sight.ready) += depth.messages;
+    sight.consumers += depth.consumers;
+  }
+  co_return all;
+}
+
+/// What the embedded queue does with actions that have attempts of their own.
+std::map<std::string, queues::embedded::QueueOptions, std::less<>> attempts_of(const services::broker::CustomActions& actions, const queues::embedded::QueueOptions& all) {
+  std::map<std::string, queues::embedded::QueueOptions, std::less<>> own;
+  for (auto& [name, action] : actions) {
+    const auto& retry = action.retry;
+    auto options = all;
+    if (retry.attempts > 0) options.max_attempts = retry.attempts;
+    if (retry.first.count() > 0) options.retry_delay = retry.first, options.max_retry_delay = std::max(options.max_retry_delay, retry.first);
+    if (retry.longest.count() > 0) options.max_retry_delay = retry.longest, options.retry_delay = std::min(options.retry_delay, retry.longest);
+    if (retry.attempts > 0 || retry.first.count() > 0 || retry.longest.count() > 0) own.emplace(name, options);
+  }
+  return own;
+}
+
+services::broker::PublishedOptions published_options(const drivers::amqp::AmqpOptions& amqp, std::vector<std::string> actions) {
+  // A consumer works off its messages one after the other, so many at once. One that has frozen is found out by its heartbeat.
+  const auto rounds = (amqp.prefetch + amqp.concurrency - 1) / amqp.concurrency;
+  const auto hold = rounds * amqp.attempt_timeout + 2 * amqp.heartbeat + std::chrono::seconds(2);
+  return {.actions = std::move(actions), .hold = hold, .prefetch = amqp.prefetch, .letters = static_cast<unsigned>(amqp.browse_messages)};
+}
+
+}  // namespace
+
+Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, Storage& storage, Process& process, std::string admin_token,
+                            std::vector<std::string> asked) {
+  storage_ = &storage;
+  embedded_ = settings.queue;
+  try_again_as(settings.actions);
+  if (storage.queue) {
+    letters_ = storage.queue.get();
+    FLEXI_TRY(publisher_, storage.queue->connect(""));
+    return core::ok();
+  }
+  if (!settings.has_rabbitmq() || !(role.broker || role.listener)) return core::ok();
+  auto options = settings.amqp;
+  auto tls = settings.tls_called(core::Via::amqp);
+  options.tls_certificate_file = std::move(tls.certificate_file), options.tls_key_file = std::move(tls.key_file);
+  options.tls_ca_file = std::move(tls.ca_file), options.tls_verify = tls.verify;
+  options.actions = added_actions();
+  for (auto& [name, action] : settings.actions) {
+    if (!action.url.empty()) options.actions.push_back(name);
+    if (auto& retry = action.retry; retry.attempts > 0 || retry.first.count() > 0 || retry.longest.count() > 0) options.retries[name] = {retry.attempts, retry.first, retry.longest};
+    if (action.has_own_consumer()) options.consumed_elsewhere.push_back(name);
+  }
+  for (auto& name : Deliveries::names_of(settings.actions)) options.actions.push_back(std::move(name));
+  queues_ = options.actions;
+  FLEXI_TRY(rabbitmq_, queues::rabbitmq::make_transport(std::move(options), {process.metrics, process.readiness, process.log, process.shards, std::move(admin_token)}));
+  letters_ = rabbitmq_.get();
+  if (!role.broker) return core::ok();
+  FLEXI_TRY(publisher_, rabbitmq_->connect());
+  auto sights = [rabbitmq = rabbitmq_.get()](core::CallContext context) { return sights_of(rabbitmq, std::move(context)); };
+  published_.emplace(published_options(settings.amqp, std::move(asked)),
+                     services::broker::PublishedPorts{.publisher = *publisher_,
+                                                      .store = *storage.published,
+                                                      .letters = *rabbitmq_,
+                                                      .sights = std::move(sights),
+                                                      .executor = process.shards.executor(0),
+                                                      .log = process.log,
+                                                      .metrics = process.metrics});
+  published_letters_.emplace(*rabbitmq_, *published_);
+  auto spool = settings.spool;
+  if (spool.directory.empty()) spool.directory = settings.data_dir + "/spool";
+  spool_ = queues::spool::Spool::open({process.shards, process.log, process.metrics}, spool, *published_);
+  FLEXI_TRY(delayed_, DelayedMessages::open(*storage.delays, *spool_));
+  letters_ = &joined_.emplace(std::vector<std::reference_wrapper<core::DeadLetters>>{*published_letters_, *spool_, *storage.delays});
+  return core::ok();
+}
+
+std::optional<services::broker::BrokerWay> Queueing::way() {
+  if (spool_) return services::broker::BrokerWay{core::Via::amqp, *delayed_, &spool_->straight(), &spool_->waiting()};
+  if (publisher_) return services::broker::BrokerWay{core::Via::amqp, *publisher_};
+  return std::nullopt;
+}
+
+core::awaitable<Result<core::Reply>> Queueing::publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context) {
+  if (storage_->queue) {
+    auto reply = co_await storage_->queue->publish_each(std::move(request), std::move(actions), std::move(context));
+    if (reply) reply.value().way = "amqp;queue=embedded";
+    co_return reply;
+  }
+  Result<core::Reply> reply = core::unavailable("there is no queue here");
+  const auto queue = way();
+  for (auto& action : actions) {
+    if (!queue) break;
+    auto copy = request;
+    copy.action = std::move(action);
+    reply = co_await queue->handler.get().handle(std::move(copy), context);
+    if (!reply) break;
+  }
+  co_return reply;
+}
+
+std::unique_ptr<connectors::DirectDelivery> Queueing::direct(const std::optional<Deliveries::Only>& to) const {
+  return storage_->queue && to ? storage_->queue->direct(to->name, to->destination) : nullptr;
+}
+
+std::string Queueing::missing_queue(const services::broker::CustomActions& actions) const {
+  if (!rabbitmq_) return {};
+  auto names = Deliveries::names_of(actions);
+  for (auto& [name, action] : actions)
+    if (!action.url.empty()) names.push_back(name);
+  for (auto& name : names)
+    if (std::find(queues_.begin(), queues_.end(), name) == queues_.end()) return name.substr(0, name.find('@'));
+  return {};
+}
+
+void Queueing::try_again_as(const services::broker::CustomActions& actions) {
+  if (storage_->queue) storage_->queue->try_again_as(attempts_of(actions, embedded_));
+}
+
+std::vector<core::ReceiptSource*> Queueing::receipts() {
+  std::vector<core::ReceiptSource*> all;
+  if (delayed_) all.push_back(delayed_.get());
+  if (spool_) all.push_back(spool_.get());
+  if (storage_->queue) all.push_back(storage_->queue.get());
+  return all;
+}
+
+Result<void> Queueing::consume(core::Handler& listener) {
+  if (storage_->queue) {
+    FLEXI_TRY(consumer_, storage_->queue->serve(listener));
+  } else if (rabbitmq_) {
+    FLEXI_TRY(consumer_, rabbitmq_->serve(listener));
+  }
+  return core::ok();
+}
+
+Result<void> Queueing::take_requests(core::Handler& broker) {
+  if (rabbitmq_) {
+    FLEXI_TRY(requests_, rabbitmq_->serve_requests(broker));
+  }
+  return core::ok();
+}
+
+core::awaitable<void> Queueing::stop_requests(core::StopOptions grace) {
+  if (requests_) co_await requests_->stop(grace);
+}
+
+core::awaitable<void> Queueing::stop(const StopTime& time) {
+  if (consumer_) co_await consumer_->stop(time.left());
+  if (delayed_) co_await delayed_->stop(time.left());
+  if (spool_) co_await spool_->stop(time.left());
+  if (publisher_) co_await publisher_->stop(time.left());
+  if (published_) co_await published_->stop();  // it notes what the spool still handed over
+  if (rabbitmq_) co_await rabbitmq_->stop();
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/server/services.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "apps/server/letter_rules.hpp"
+#include "mailers/once/once_mailer.hpp"
+#include "mailers/smtp/smtp_mailer.hpp"
+
+namespace flexi::apps {
+
+namespace actions = core::actions;
+using core::Result;
+
+namespace {
+
+Result<void> make_logger(const ServiceParts& parts, RunningService& running) {
+  auto logger = std::make_shared<services::logger::LoggerService>(*parts.storage.logs, parts.settings.logger);
+  running = {.handler = logger, .stop_tails = [logger] { logger->stop_tails(); }};
+  return core::ok();
+}
+
+struct Authentication {
+  services::authentication::PasswordHasher hasher;
+  services::authentication::PasswordPolicy policy;
+  std::unique_ptr<services::authentication::Tokens> tokens{};  ///< null: there is no key
+  std::optional<services::authentication::AuthenticationService> service{};
+};
+
+Result<void> make_authentication(const ServiceParts& parts, RunningService& running) {
+  auto& [settings, storage, process, entries] = parts;
+  const auto& options = settings.authentication;
+  std::shared_ptr<Authentication> made(new Authentication{{options.passwords, process.metrics}, services::authentication::PasswordPolicy(options.min_password_length)});
+  if (!options.common_passwords_file.empty()) {
+    FLEXI_TRY(made->policy.add_common(options.common_passwords_file));
+  }
+  if (const auto& key = options.token_key_file.empty() ? storage.token_key_file : options.token_key_file; !key.empty()) {
+    FLEXI_TRY(made->tokens, services::authentication::Tokens::open(key, options.token_options()));
+  }
+  services::authentication::AuthenticationParts ports{.users = *storage.users, .hasher = made->hasher, .policy = made->policy, .log = process.log, .metrics = process.metrics,
+                                                      .executor = process.shards.executor(0), .logger = entries, .tokens = made->tokens.get()};
+  auto& service = made->service.emplace(std::move(ports), options);
+  running = {.handler = {made, &service}, .stop = [&service](core::StopOptions) { return service.stop(); }};
+  return core::ok();
+}
+
+mailers::once::OnceOptions once_options(const Settings& settings) {
+  constexpr std::chrono::milliseconds kNews = std::chrono::seconds(30), kLook = std::chrono::seconds(10), kLongestWait = std::chrono::hours(1);
+  const auto& smtp = settings.smtp;
+  const mailers::once::WaitingOptions waiting{
+      .lease = (smtp.timeout.count() > 0 ? std::min(smtp.timeout, kNews) : kNews) + settings.mail.claim_grace,
+      .look = std::min(smtp.deferred_retry, kLook),
+      .retry = smtp.deferred_retry,
+      .max_retry = std::max(smtp.deferred_retry, kLongestWait),
+      .give_up = smtp.deferred_for};
+  return {.max_under_way = static_cast<std::size_t>(smtp.connections + smtp.queue_limit), .waiting = waiting};
+}
+
+struct Mail {
+  std::unique_ptr<core::Mailer> smtp;
+  std::optional<mailers::once::OnceMailer> sender;  ///< where mails go by SMTP
+  std::unique_ptr<services::mail::MailService> service;
+};
+
+Result<void> make_mail(const ServiceParts& parts, RunningService& running) {
+  auto& [settings, storage, process, entries] = parts;
+  auto made = std::make_shared<Mail>();
+  if (settings.smtp.configured()) made->smtp = mailers::smtp::make_smtp_mailer(settings.smtp);
+  services::mail::MailPorts ports{
+      .mailer = storage.mailbox.get(), .mailbox = storage.mailbox.get(), .smtp = made->smtp.get(), .logger = entries, .sent = storage.sent_mails.get()};
+  if (storage.sent_mails) {
+    ports.mailer = &made->sender.emplace(*made->smtp, *storage.sent_mails, once_options(settings), process.shards.executor(0), process.log, process.metrics);
+    running.stop = [made](core::StopOptions options) { return made->sender->stop(options.grace); };
+  }
+  FLEXI_TRY(made->service, services::mail::MailService::make(settings.mail, ports, process.log));
+  running.handler = {made, made->service.get()};
+  return core::ok();
+}
+
+std::vector<RoleTraits> make_roles() {
+  RoleTraits all{.what = "Serve everything in this process", .http = "127.0.0.1:8080", .grpc = "127.0.0.1:50001", .rpc = "127.0.0.1:5001", .broker = true, .listener = true, .page = true};
+  for (auto& service : kServices) all.services.insert(service.name), all.keeps |= service.keeps;
+  std::vector<RoleTraits> roles{all, {.command = "broker", .what = "Serve the broker alone", .http = all.http, .grpc = all.grpc, .rpc = all.rpc, .broker = true}};
+  for (auto name : all.services) {
+    const auto& service = *find_service(name);
+    const std::string ports(service.ports);
+    roles.push_back({.command = name, .what = "Serve the " + std::string(name) + " service alone", .http = "127.0.0.1:80" + ports, .grpc = "127.0.0.1:500" + ports,
+                     .rpc = "127.0.0.1:50" + ports, .services = {name}, .keeps = service.keeps});
+  }
+  roles.push_back({.command = "listener", .what = "Consume RabbitMQ's queues and call the services", .http = "127.0.0.1:8085", .listener = true});
+  roles.push_back({.command = "front-end", .what = "Serve the page alone", .http = "127.0.0.1:8081", .page = true});
+  return roles;
+}
+
+}  // namespace
+
+const std::vector<Service> kServices = {
+    {.name = kLogger, .ports = "83", .peers_doc = "The same for the logger service", .actions = {actions::kLog}, .administers = {"logs."}, .keeps = stores::kLogs,
+     .get = actions::kLogsGet, .known = actions::kLogsKnown, .check = services::logger::check_log, .make = make_logger},
+    {.name = kAuthentication, .ports = "82",
+     .peers_doc = "Where the authentication service is, one address for each transport; used where it does not run in this process",
+     .actions = {actions::kAuth}, .administers = {"users.", "me."}, .keeps = stores::kUsers, .make = make_authentication},
+    {.name = "mail", .ports = "84", .peers_doc = "The same for the mail service; empty: this process never calls it", .actions = {actions::kMail}, .administers = {"mails."}, .keeps = stores::kSentMails,
+     .get = actions::kMailsGet, .known = actions::kMailsKnown, .check = services::mail::check_mail, .idempotent = runtime::policies::Idempotent::no, .make = make_mail}};
+
+const Service* find_service(std::string_view name) {
+  for (auto& service : kServices)
+    if (service.name == name) return &service;
+  return nullptr;
+}
+
+const Service* owner_of(std::string_view action) {
+  for (auto& service : kServices)
+    if (std::find(service.actions.begin(), service.actions.end(), action) != service.actions.end()) return &service;
+  return nullptr;
+}
+
+const std::vector<std::string>& added_actions() {
+  static const auto kAdded = [] {
+    std::vector<std::string> names;
+    for (auto& service : kServices)
+      for (auto action : service.actions)
+        if (!core::find_action(action)) names.emplace_back(action);
+    return names;
+  }();
+  return kAdded;
+}
+
+const std::vector<RoleTraits>& all_roles() {
+  static const auto kRoles = make_roles();
+  return kRoles;
+}
+
+const RoleTraits& traits_of(Role role) {
+  for (auto& traits : all_roles())
+    if (traits.command == role.command) return traits;
+  throw std::invalid_argument("no role is called " + std::string(role.command));
+}
+
+Result<void> Services::open(ServiceParts parts, const RoleTraits& role, core::DeadLetters* queue_letters, core::Handler& system) {
+  std::vector<runtime::policies::ActionRoute> routes;
+  bool keeps_messages = false;
+  for (auto& service : kServices) {
+    if (!role.runs(service.name)) continue;
+    auto& made = running.emplace_back();
+    FLEXI_TRY(service.make(parts, made));
+    for (auto& action : service.actions) routes.push_back({std::string(action), *made.handler});
+    for (auto& prefix : service.administers) routes.push_back({std::string(prefix), *made.handler});
+    if (service.name == kLogger) parts.entries = made.handler.get();
+    keeps_messages |= !service.get.empty();
+  }
+  if (keeps_messages) routes.push_back({"ledger.", ledger.emplace(parts.storage.books())});
+  if (queue_letters) {
+    services::broker::LetterRules rules{.read = read_given_payload,
+                                        .max_payload_bytes = static_cast<std::size_t>(parts.settings.broker.max_payload_bytes),
+                                        .idempotency = parts.storage.idempotency.get()};
+    routes.push_back({"dlq.", dead_letters.emplace(letters.emplace(*queue_letters, std::move(rules)))});
+  }
+  routes.push_back({"system.", system});
+  router = std::make_unique<runtime::policies::ActionRouter>(std::move(routes));
+  return core::ok();
+}
+
+void Services::stop_tails() {
+  for (auto& service : running)
+    if (service.stop_tails) service.stop_tails();
+}
+
+core::awaitable<void> Services::stop(core::StopOptions options) {
+  for (auto service = running.rbegin(); service != running.rend(); ++service)
+    if (service->stop) co_await service->stop(options);
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/nats/nats.hpp"
+
+#include <algorithm>
+
+namespace flexi::connectors::nats {
+
+namespace {
+
+std::string doubt(const Endpoint& endpoint) {
+  const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) { return option.first == "stream"; });
+  if (stream == endpoint.options.end()) return "loses messages where no stream of JetStream has the subject: name the stream, ?stream=NAME, and it never does";
+  return stream->second == "none" ? "is core NATS: who is away misses messages" : "";
+}
+
+}  // namespace
+
+const EndpointKind kKind{.schemes = {"nats", "natss"}, .source = make_source, .destination = make_destination, .doubt = doubt};
+
+}  // namespace flexi::connectors::nats

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/table.hpp"
+
+#include "drivers/postgres/errors.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+using drivers::postgres::BlockingConnection;
+using drivers::postgres::quoted_name;
+
+namespace {
+
+constexpr std::uint16_t kPort = 5432;
+constexpr std::chrono::milliseconds kConnect{3'000}, kLookUp{1'500};
+constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";  // libpq before 16 finds the system's only so
+
+/// What the server's words about a connection mean here.
+std::string meaning_of(const std::string& state, const std::map<std::string, std::string>& keywords) {
+  if (state == "3D000") return "there is no database \"" + keywords.at("dbname") + "\"";
+  if (state == "42501") return "the user may not connect to this database";
+  if (state.starts_with("28")) return "the server refuses the login: look at user and password";
+  return {};
+}
+
+}  // namespace
+
+void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
+  v.field("sslmode", sslmode, "As libpq has it: verify-full checks the server's certificate",
+          {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
+  v.field("sslrootcert", sslrootcert, "Certificates to check it by; the system's unless set");
+}
+
+Result<TableAddress> TableAddress::of(const Endpoint& endpoint, const Tls& tls) {
+  const auto slash = endpoint.path.find('/');
+  const auto table = slash == endpoint.path.npos ? std::string() : endpoint.path.substr(slash + 1);
+  if (slash == 0 || table.empty() || table.find('/') != table.npos)
+    return endpoint.wrong("names no table: write postgres://user:password@host/database/table, or schema.table");
+  const auto dot = table.find('.');
+  TableAddress address{.name = endpoint.name, .plain = table.substr(dot + 1)};  // npos + 1 is 0
+  address.table = dot == table.npos ? quoted_name(table) : quoted_name(table.substr(0, dot)) + "." + quoted_name(address.plain);
+  for (auto& host : endpoint.hosts_or("localhost", kPort)) {
+    const auto colon = host.rfind(':');
+    auto name = host.substr(0, colon);
+    if (name.starts_with('[')) name = name.substr(1, name.size() - 2);
+    std::map<std::string, std::string> keywords{{"host", name}, {"port", host.substr(colon + 1)}, {"dbname", endpoint.path.substr(0, slash)}};
+    if (!endpoint.user.empty()) keywords["user"] = endpoint.user;
+    if (!endpoint.password.empty()) keywords["password"] = endpoint.password;
+    keywords["sslmode"] = tls.sslmode;
+    if (!tls.sslrootcert.empty()) keywords["sslrootcert"] = tls.sslrootcert;
+    else if (tls.sslmode.starts_with("verify")) keywords["sslrootcert"] = kCertificates;
+    // Of several one takes writes.
+    if (endpoint.hosts.size() > 1) keywords["target_session_attrs"] = "read-write";
+    address.hosts.push_back(std::move(keywords));
+  }
+  return address;
+}
+
+core::Error about(const TableAddress& address, core::Error error) {
+  error.message = address.name + ": " + error.message;
+  return error;
+}
+
+Result<Table> Table::open(const TableAddress& address) {
+  Table table;
+  Result<void> failure = core::ok();
+  for (auto& keywords : address.hosts) {
+    std::string state;
+    auto opened = BlockingConnection::open(keywords, kConnect, state);
+    if (opened) {
+      table.connection = std::move(opened).value();
+      break;
+    }
+    if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) opened.error().message = meaning;
+    failure = about(address, std::move(opened).error());
+  }
+  if (!table.connection) return failure.error();
+  auto found = table.connection->ask("SELECT a.attrelid::bigint, a.attname::text, format_type(a.atttypid, NULL) FROM pg_attribute a "
+                                     "WHERE a.attrelid = to_regclass($1::text) AND a.attnum > 0 AND NOT a.attisdropped",
+                                     {drivers::postgres::text(address.table)}, kLookUp);
+  if (!found) {
+    found.error().sent = core::Sent::no;
+    return about(address, std::move(found).error());
+  }
+  const auto& rows = found.value();
+  if (rows.size() == 0)
+    return core::unavailable(address.name + ": there is no such table. This would do: CREATE TABLE " + address.table +
+                             " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
+  table.oid = rows.integer(0, 0);
+  for (int row = 0; row < rows.size(); ++row) table.columns.emplace(rows.text(row, 1), rows.text(row, 2));
+  return table;
+}
+
+}  // namespace flexi::connectors::postgres

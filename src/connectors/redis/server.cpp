@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/redis/server.hpp"
+
+#include "connectors/redis/libhiredis.hpp"
+#include "runtime/net/address.hpp"
+
+namespace flexi::connectors::redis {
+
+namespace {
+
+constexpr std::uint16_t kPort = 6379;
+
+}  // namespace
+
+core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& options) {
+  if (endpoint.path.empty()) return endpoint.wrong("names no stream: write redis://localhost:6379/orders");
+  if (options.field == "key" || options.field == "type") return endpoint.wrong("option field can't be " + options.field + ", which has a meaning of its own");
+  const bool secure = endpoint.scheme == "rediss";
+  if (const auto problem = options.tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);
+  Server server{.name = endpoint.name,
+                .stream = endpoint.path,
+                .hosts = endpoint.hosts_or("localhost", kPort),
+                .user = endpoint.user,
+                .password = endpoint.password,
+                .database = options.database};
+  for (auto& host : server.hosts)
+    if (auto authority = runtime::net::parse_authority(host, kPort); !authority) return endpoint.wrong(authority.error().message);
+  if (!libhiredis.is_there()) return core::unimplemented(endpoint.name + " wants the library hiredis: install libhiredis0.14");
+  if (secure) {
+    FLEXI_TRY(server.tls, runtime::net::Tls::make(runtime::net::Tls::End::client, options.tls.files, {}, runtime::LogSink::none()));
+  }
+  return server;
+}
+
+}  // namespace flexi::connectors::redis

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/endpoint/endpoint.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "runtime/config/config.hpp"
+#include "runtime/text/url_login.hpp"
+
+namespace flexi::drivers {
+
+using core::Result;
+
+namespace {
+
+int digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  const char lower = static_cast<char>(c | 0x20);
+  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+}
+
+/// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two queues of one server would be
+/// the same. Of no other: a web address has its secrets there.
+constexpr std::pair<std::string_view, std::string_view> kPlaces[] = {{"amqp", "queue"}, {"amqp", "exchange"}, {"amqp", "key"}, {"postgres", "table"}};
+
+bool is_place(std::string_view scheme, std::string_view option) {
+  return std::any_of(std::begin(kPlaces), std::end(kPlaces), [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
+}
+
+/// "%2F" is a slash; what is no such escape stands for itself: people write file names and topics as they are.
+std::string decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const int high = text[i] == '%' && i + 2 < text.size() ? digit(text[i + 1]) : -1, low = high < 0 ? -1 : digit(text[i + 2]);
+    if (low < 0) out += text[i];
+    else out += static_cast<char>(high * 16 + low), i += 2;
+  }
+  return out;
+}
+
+/// Calls `each` with every part of `text` between `separator`s.
+void split(std::string_view text, char separator, auto each) {
+  while (!text.empty()) {
+    const auto end = std::min(text.find(separator), text.size());
+    if (end > 0) each(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+}
+
+}  // namespace
+
+Result<Endpoint> Endpoint::parse(std::string_view url) {
+  Endpoint endpoint;
+  if (url == "-") {
+    endpoint.scheme = "file", endpoint.path = endpoint.name = "-";
+    return endpoint;
+  }
+  const auto colon = url.find(':');
+  const auto scheme = url.substr(0, colon);
+  const bool letters = std::all_of(scheme.begin(), scheme.end(), [](unsigned char c) { return std::isalnum(c) || c == '+'; });
+  if (colon == url.npos || scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
+    return core::invalid_argument("\"" + runtime::without_login(url) + "\" is no address such as kafka://host:9092/topic or file:orders.jsonl");
+  for (char c : scheme) endpoint.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  auto rest = url.substr(colon + 1);
+  std::string place;
+  if (const auto question = rest.find('?'); question != rest.npos) {
+    split(rest.substr(question + 1), '&', [&](std::string_view option) {
+      const auto equals = std::min(option.find('='), option.size());
+      if (is_place(endpoint.scheme, option.substr(0, equals))) place.append(place.empty() ? "?" : "&").append(option);
+      endpoint.options.emplace_back(decoded(option.substr(0, equals)), decoded(option.substr(std::min(equals + 1, option.size()))));
+    });
+    rest = rest.substr(0, question);
+  }
+  endpoint.name = endpoint.scheme + ":";
+  if (rest.starts_with("//")) {
+    rest.remove_prefix(2);
+    endpoint.name += "//";
+    const auto slash = std::min(rest.find('/'), rest.size());
+    auto authority = rest.substr(0, slash);
+    rest.remove_prefix(slash);
+    if (const auto at = authority.rfind('@'); at != authority.npos) {
+      const auto login = authority.substr(0, at);
+      const auto between = std::min(login.find(':'), login.size());
+      endpoint.user = decoded(login.substr(0, between)), endpoint.password = decoded(login.substr(std::min(between + 1, login.size())));
+      authority.remove_prefix(at + 1);
+    }
+    split(authority, ',', [&](std::string_view host) { endpoint.hosts.emplace_back(host); });
+    endpoint.name.append(authority);
+    if (const auto advice = runtime::advice(runtime::read_login(url)); !advice.empty()) return endpoint.wrong(advice);
+    // "file:///tmp/x" has no host, and its path begins with the slash.
+    if (!authority.empty() && !rest.empty()) endpoint.name += '/', rest.remove_prefix(1);
+  }
+  endpoint.name.append(rest).append(place);
+  endpoint.path = decoded(rest);
+  return endpoint;
+}
+
+Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
+  runtime::ConfigSources sources;
+  const auto known = runtime::list_settings(describe);
+  for (auto& [option, value] : options) {
+    const auto is_named = [&name = option](const runtime::SettingInfo& setting) { return setting.key == name; };
+    const auto setting = std::find_if(known.begin(), known.end(), is_named);
+    if (setting == known.end()) {
+      std::string names;
+      for (auto& one : known) names += (names.empty() ? "" : ", ") + one.key;
+      return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": there are " + names));
+    }
+    sources.flags.emplace_back(setting->flag, value);
+  }
+  auto problems = runtime::read_config(describe, sources);
+  if (problems.empty()) problems = runtime::check_described(describe);
+  if (problems.empty()) return core::ok();
+  const auto& first = problems.front();
+  return wrong("option " + first.path.substr(first.path.starts_with("--") ? 2 : 0) + " " + first.message);
+}
+
+std::vector<std::string> Endpoint::hosts_or(std::string_view host, std::uint16_t port) const {
+  auto all = hosts.empty() ? std::vector<std::string>{std::string(host)} : hosts;
+  for (auto& one : all) {
+    const auto bracket = one.rfind(']');  // of an IPv6 address
+    if (one.find(':', bracket == one.npos ? 0 : bracket) == one.npos) one += ":" + std::to_string(port);
+  }
+  return all;
+}
+
+}  // namespace flexi::drivers

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/sqlite/checkpointer.hpp"
+
+#include <sqlite3.h>
+
+namespace flexi::drivers::sqlite {
+
+namespace {
+// Where the disk refuses, the log stays as it is, and the next time is soon.
+void copy_log(Connection& connection) { (void)connection.execute("PRAGMA wal_checkpoint(PASSIVE)"); }
+}  // namespace
+
+Checkpointer::Checkpointer(Connection& writer, std::string path) : writer_(writer), path_(std::move(path)) {
+  // This takes the place of SQLite's own hook, which makes the automatic checkpoints.
+  const auto committed = [](void* self, sqlite3*, const char*, int pages) {
+    auto& checkpointer = *static_cast<Checkpointer*>(self);
+    if (pages < checkpointer.pages_) checkpointer.due_ = kPages;  // the log has begun anew
+    checkpointer.pages_ = pages;
+    return SQLITE_OK;
+  };
+  sqlite3_wal_hook(writer_.handle(), committed, this);
+  thread_ = std::thread([this] { run(); });
+}
+
+Checkpointer::~Checkpointer() {
+  sqlite3_wal_hook(writer_.handle(), nullptr, nullptr);
+  {
+    std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+void Checkpointer::tend() {
+  if (pages_ < due_) return;
+  std::unique_lock lock(mutex_);
+  if (state_ == State::idle) {
+    state_ = State::wanted;
+    changed_.notify_all();
+  }
+  if (pages_ >= kMostPages) changed_.wait(lock, [this] { return state_ != State::wanted; });
+  if (state_ != State::copied) return;
+  state_ = State::idle;
+  lock.unlock();
+  copy_log(writer_);
+  due_ = pages_ + kPages;  // a reader may still want the old log: it goes on
+}
+
+void Checkpointer::run() {
+  std::unique_ptr<Connection> own;  // most processes never need it
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    changed_.wait(lock, [this] { return stopping_ || state_ == State::wanted; });
+    if (stopping_) return;
+    lock.unlock();
+    if (!own) {
+      if (auto opened = Connection::open(path_, Connection::Mode::read_write)) own = std::move(opened.value());
+    }
+    if (own) copy_log(*own);
+    lock.lock();
+    state_ = State::copied;
+    changed_.notify_all();
+  }
+}
+
+}  // namespace flexi::drivers::sqlite

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "drivers/sqlite/connection.hpp"
+
+namespace flexi::drivers::sqlite {
+
+/// Keeps the write-ahead log short. Copying it into the database takes some 10 ms, so that is done beside the writes, by a thread and a
+/// connection of its own; the writer copies the little that came meanwhile, and the log begins anew. Source: https://sqlite.org/wal.html
+/// section 2.1 (checkpointing)
+/// Lifetime/threads: one thread at a time, the one that has the writer's connection
+class Checkpointer {
+ public:
+  /// @param writer outlives it, and makes no checkpoints by itself any more
+  Checkpointer(Connection& writer, std::string path);
+  ~Checkpointer();
+
+  /// To be called after commits. Does next to nothing, but for once every kPages.
+  void tend();
+
+ private:
+  static constexpr int kPages = 1000;       ///< 4 MiB: more are copied in a burst that holds up the log's own writes
+  static constexpr int kMostPages = 16000;  ///< beyond them the writer waits: the disk does not keep up
+  enum class State { idle, wanted, copied };
+  void run();
+
+  Connection& writer_;
+  const std::string path_;
+  int pages_ = 0;     ///< in the log
+  int due_ = kPages;  ///< so many in the log call for a checkpoint
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  State state_ = State::idle;  ///< guarded by mutex_
+  bool stopping_ = false;      ///< likewise
+  std::thread thread_;
+};
+
+}  // namespace flexi::drivers::sqlite

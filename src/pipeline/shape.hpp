@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/request.hpp"
+#include "core/transport.hpp"
+#include "runtime/telemetry/metrics.hpp"
+
+namespace flexi::pipeline {
+
+/// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape` says. Both are SQL
+/// expressions over payload, key, type, headers, id and action; empty: all, as they are.
+class Shape {
+ public:
+  /// @return invalid_argument that names the expression
+  static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape);
+  ~Shape();
+
+  /// @return the payload to deliver; none where the message is left out; invalid_argument where an expression can't read it
+  core::Result<std::optional<core::Json>> apply(const core::Request& request) const;
+
+ private:
+  struct Impl;
+  explicit Shape(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+/// `inner` behind a shape. What is left out is answered "filtered".
+std::unique_ptr<core::Client> shaped(std::shared_ptr<const Shape> shape, std::unique_ptr<core::Client> inner, runtime::Metrics& metrics,
+                                     const std::string& action);
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+file(GLOB folders LIST_DIRECTORIES true CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*)
+foreach(folder ${folders})
+  if(EXISTS ${folder}/CMakeLists.txt)
+    add_subdirectory(${folder})
+  endif()
+endforeach()

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <limits>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/dead_letters.hpp"
+#include "core/ledger.hpp"
+#include "core/receipt.hpp"
+#include "drivers/sqlite/database.hpp"
+#include "queues/embedded/ledger.hpp"
+#include "queues/embedded/queue_options.hpp"
+
+namespace flexi::queues::embedded {
+
+/// One row of the queue. Times are microseconds since 1970.
+struct Message {
+  std::int64_t seq = 0;  ///< order; given by insert()
+  std::string id;
+  std::string action;
+  std::string payload;  ///< JSON text
+  std::int64_t accepted_at = 0;
+  std::int64_t expires_at = 0;  ///< 0: never
+  std::int64_t attempts = 0;    ///< that failed
+  std::int64_t deliveries = 0;  ///< during which the process died
+  std::int64_t untaken = 0;     ///< of the attempts: nobody took it, which is not its fault
+  std::int64_t due_at = 0;      ///< of a new one: not to be handled before; 0: at once
+  std::string traceparent;
+  std::string hops;  ///< shortened since accepted_at (core::shorten_hops)
+  std::string caller;
+  bool id_from_caller = false;
+  bool isolated = false;  ///< suspected to kill the process: fetched one at a time
+
+  /// Attempts that count towards max_attempts.
+  std::int64_t counted() const { return attempts - untaken; }
+};
+
+/// due_at of a message that is being handled for a second time or more. First-time messages keep 0, and the fetched_to
+/// mark, written with each batch that is fetched, says which of them are being handled: no write per message.
+inline constexpr std::int64_t kBeingHandled = std::numeric_limits<std::int64_t>::max();
+
+/// Whether it is a message for one foreign destination of an action: "orders@kafka://…". Their order counts.
+inline bool is_delivery(std::string_view action) { return action.find('@') != action.npos; }
+
+inline constexpr std::string_view kDeadLetters = "queue_dead";  ///< their table, for drivers/sqlite/queries.hpp
+
+enum class Inserted { queued, pending, finished, dead, conflict };
+
+struct FetchRequest {
+  std::int64_t cursor = 0;  ///< the last first-time message fetched by this run
+  std::int64_t limit = 0;
+  std::int64_t now = 0;
+  bool isolated_in_flight = false;
+};
+struct Fetched {
+  std::vector<Message> messages;
+  std::vector<Message> expired;  ///< removed: nobody waits any more
+  std::vector<Message> poison;   ///< dead-lettered: over the delivery limit
+  std::int64_t cursor = 0;
+  std::optional<std::int64_t> next_due{};  ///< when to fetch again though nothing new came
+  bool more = false;                       ///< the limit was reached
+};
+
+/// What becomes of a message that was fetched.
+struct Settlement {
+  enum class Kind { stored, retry, dead, refused, released };
+  Kind kind = Kind::stored;
+  Kind if_accepted = Kind::retry;  ///< refused, but meanwhile another caller was answered `accepted` for it: this instead
+  std::int64_t due_at = 0;         ///< retry
+  std::string reason{};            ///< dead, refused
+  bool maybe_stored = false;       ///< refused: the attempt may have reached the store
+  std::optional<Kind> became{};    ///< set by settle(): `if_accepted`, where that held
+};
+
+/// The queue's tables and every statement on them. Sequence numbers and the ledger's changes since the last flush()
+/// live in memory: one update per action and transaction instead of one per message.
+/// Lifetime/threads: everything but the static reads on the database's writer, inside its transactions
+class QueueTable {
+ public:
+  explicit QueueTable(const QueueOptions& options) : options_(options) {}
+
+  static std::span<const drivers::sqlite::Migration> migrations();
+  /// Continues where the file ends. Before anything else.
+  core::Result<void> load(drivers::sqlite::Connection& c);
+
+  void begin() { deltas_.clear(); }
+  /// Writes the ledger's changes: last in each transaction.
+  core::Result<void> flush(drivers::sqlite::Connection& c);
+
+  core::Result<Inserted> insert(drivers::sqlite::Connection& c, Message& message, std::int64_t digest);
+  /// Whether the id is known with another payload.
+  core::Result<bool> conflicts(drivers::sqlite::Connection& c, const Message& message, std::int64_t digest);
+  /// Of one that its destination has already: no row but that of its id.
+  core::Result<void> insert_delivered(drivers::sqlite::Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
+                                      std::string_view hops);
+  static core::Result<bool> knows(drivers::sqlite::Connection& c, std::string_view id, std::string_view action);
+  /// Messages of an action that are no dead letters.
+  static core::Result<std::int64_t> waiting(drivers::sqlite::Connection& c, std::string_view action);
+  core::Result<Fetched> fetch(drivers::sqlite::Connection& c, const FetchRequest& request);
+  /// @return false where the message was gone already
+  core::Result<bool> settle(drivers::sqlite::Connection& c, const Message& message, Settlement& how, std::int64_t now);
+
+  /// Messages that were being handled when the process died count one more delivery and wait to be fetched again.
+  core::Result<void> recover(drivers::sqlite::Connection& c, std::int64_t now);
+  /// Nothing is being handled any more: what was fetched and not settled is as if it had never been.
+  core::Result<void> release_all(drivers::sqlite::Connection& c, std::int64_t now);
+
+  /// Makes dead letters of all messages. For a queue that nobody serves.
+  core::Result<void> bury_all(drivers::sqlite::Connection& c, std::string_view reason, std::int64_t now);
+  /// @param payload takes the place of the letter's; null: it goes as it is
+  /// @return by how many bytes the payload has grown
+  core::Result<std::int64_t> replay(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, const std::string* payload, std::int64_t now);
+  /// @return payload bytes and letters removed
+  core::Result<std::pair<std::int64_t, std::int64_t>> discard(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, std::int64_t now);
+  /// What a part of a sweep did: letters, and payload bytes that went with them.
+  struct Swept {
+    std::int64_t letters = 0, bytes = 0;
+    bool more = false;
+  };
+  core::Result<Swept> sweep_some(drivers::sqlite::Connection& c, const core::DeadLetterSweep& what, std::int64_t now);
+  /// Forgets some finished ids. @return whether more may be left
+  bool purge_some(drivers::sqlite::Connection& c, std::int64_t now);
+
+  /// The newest first; of each action the last.
+  static core::Result<std::vector<core::Receipt>> find(drivers::sqlite::Connection& c, std::string_view id);
+  /// Ends that may have been stored all the same (core::Doubt).
+  static core::Result<std::vector<core::Doubt>> doubts(drivers::sqlite::Connection& c, unsigned limit);
+  core::Result<void> resolve(drivers::sqlite::Connection& c, const core::Doubt& doubt, bool stored);
+  static core::Result<Ledger> ledger(drivers::sqlite::Connection& c);
+  /// The ledger with in_flight and dead_lettered counted in the tables themselves: what is lost there shows.
+  static core::Result<Ledger> count(drivers::sqlite::Connection& c);
+  /// The name of the ledger's book, unlike any other's.
+  static core::Result<std::string> book(drivers::sqlite::Connection& c);
+  /// Actions whose oldest queued message was accepted before `before`.
+  static core::Result<std::vector<Overdue>> overdue(drivers::sqlite::Connection& c, std::int64_t before);
+  /// accepted_at of the oldest queued message; 0: the queue is empty.
+  static core::Result<std::int64_t> oldest(drivers::sqlite::Connection& c);
+
+ private:
+  core::Result<void> take_due(drivers::sqlite::Connection& c, const FetchRequest& request, Fetched& fetched);
+  core::Result<void> take_new(drivers::sqlite::Connection& c, const FetchRequest& request, Fetched& fetched);
+  /// @return false: it is known
+  core::Result<bool> insert_id(drivers::sqlite::Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
+                               std::string_view hops);
+  core::Result<bool> take_back(drivers::sqlite::Connection& c, Message& message);
+  core::Result<bool> remove(drivers::sqlite::Connection& c, const Message& message);
+  core::Result<bool> bury(drivers::sqlite::Connection& c, const Message& message, std::int64_t attempts, std::string_view reason, std::int64_t now);
+  core::Result<void> expire(drivers::sqlite::Connection& c, const Message& message, std::int64_t now);
+  core::Result<void> end(drivers::sqlite::Connection& c, const Message& message, core::Receipt::State state, std::string_view reason, bool doubt, std::int64_t now);
+  LedgerLine& line(std::string_view action);
+
+  const QueueOptions& options_;
+  std::int64_t next_seq_ = 1;
+  std::int64_t purge_cursor_ = 0;
+  std::map<std::string, LedgerLine, std::less<>> deltas_;
+};
+
+}  // namespace flexi::queues::embedded

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/config/typed_values.hpp"
+
+#include <utility>
+
+namespace flexi::runtime {
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kWhiteSpace = " \t\r\n\f\v";
+  const auto begin = text.find_first_not_of(kWhiteSpace);
+  return begin == text.npos ? std::string_view() : text.substr(begin, text.find_last_not_of(kWhiteSpace) + 1 - begin);
+}
+
+std::string in_lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return lower;
+}
+
+std::string unquoted(std::string_view given) {
+  const auto text = trimmed(given);
+  const bool quoted = text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.find(text.front(), 1) == text.size() - 1;
+  return std::string(quoted ? text.substr(1, text.size() - 2) : text);
+}
+
+std::optional<bool> parse_switch(std::string_view text) {
+  const auto word = in_lower_case(trimmed(text));
+  for (const char* yes : {"true", "yes", "on", "1"})
+    if (word == yes) return true;
+  for (const char* no : {"false", "no", "off", "0"})
+    if (word == no) return false;
+  return std::nullopt;
+}
+
+std::vector<std::string> parse_list(std::string_view given) {
+  auto text = unquoted(given);
+  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  std::vector<std::string> items;
+  std::string item;
+  char quote = 0;
+  for (char c : text + ',') {
+    if (c == quote) quote = 0;
+    else if (quote == 0 && (c == '"' || c == '\'') && trimmed(item).empty()) quote = c;
+    if (quote != 0 || (c != ',' && c != '\n')) {
+      item += c;
+      continue;
+    }
+    if (auto clean = unquoted(std::exchange(item, {})); !clean.empty()) items.push_back(std::move(clean));
+  }
+  return items;
+}
+
+}  // namespace flexi::runtime

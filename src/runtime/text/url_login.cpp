@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/text/url_login.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+namespace flexi::runtime {
+
+namespace {
+
+/// Behind "scheme://"; npos: it is no URL.
+std::size_t begin_of(std::string_view url) {
+  const auto scheme = url.find("://");
+  return scheme == url.npos ? url.npos : scheme + 3;
+}
+
+/// Where the options' values begin, which may hold any character: "?application_name=me@here".
+std::size_t end_of_names(std::string_view rest) {
+  const auto options = rest.find('?');
+  return std::min(options == rest.npos ? options : rest.find('=', options), rest.size());
+}
+
+/// Source: RFC 3986, 2.1 (percent-encoding) and 2.2 (reserved characters)
+std::string escapes_for(std::string_view login) {
+  static constexpr char kHex[] = "0123456789ABCDEF";
+  std::string reserved, escapes;
+  const auto password = std::min(login.find(':'), login.size());
+  for (std::size_t at = 0; at < login.size(); ++at) {
+    const auto is_hex = [&](std::size_t place) { return place < login.size() && std::isxdigit(static_cast<unsigned char>(login[place])); };
+    const bool unescaped = login[at] == '%' ? !is_hex(at + 1) || !is_hex(at + 2) : std::string_view("@/:?#[]").find(login[at]) != std::string_view::npos;
+    if (unescaped && at != password && reserved.find(login[at]) == std::string::npos) reserved += login[at];
+  }
+  for (char c : reserved)
+    escapes.append(escapes.empty() ? "" : ", ").append(1, '%').append(1, kHex[c >> 4]).append(1, kHex[c & 15]).append(" for ").append(1, c);
+  return escapes;
+}
+
+}  // namespace
+
+UrlLogin read_login(std::string_view url) {
+  using Reading = UrlLogin::Reading;
+  const auto begin = begin_of(url);
+  if (begin == url.npos) return {};
+  const auto rest = url.substr(begin);
+  const auto first = rest.find('@');
+  const bool has_login = first < rest.find('/');
+  const auto hosts = has_login ? first + 1 : 0;
+  const auto names = rest.substr(hosts, end_of_names(rest.substr(hosts)));
+  const auto last = names.rfind('@');
+  if (last == names.npos) return {Reading::certain, has_login ? escapes_for(rest.substr(0, first)) : ""};
+  const auto path = std::min(names.find_first_of("/?"), names.size());
+  const bool in_hosts = names.find('@') < path;
+  // A name has no further slash, and nothing but a name stands where an '@' may.
+  const bool name_goes_on = names.find('/', last) != names.npos || (path < names.size() && names[path] == '?');
+  return {in_hosts || name_goes_on ? Reading::wrong : Reading::doubtful, escapes_for(rest.substr(0, hosts + last))};
+}
+
+std::string advice(const UrlLogin& login) { return login.escapes.empty() ? "" : "in user and password write " + login.escapes; }
+
+std::string without_login(std::string_view url) {
+  const auto begin = begin_of(url);
+  if (begin == url.npos) return std::string(url);
+  const auto last = url.rfind('@');
+  if (last == url.npos || last < begin) return std::string(url);
+  return std::string(url.substr(0, begin)) + "***" + std::string(url.substr(last));
+}
+
+}  // namespace flexi::runtime

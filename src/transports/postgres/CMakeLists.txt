@@ -1,5 +1,0 @@
-# SPDX-License-Identifier: Apache-2.0
-flexi_library(flexi_transport_postgres
-  SOURCES destination.cpp postgres.cpp progress.cpp source.cpp table.cpp
-  LINKS flexi_endpoints flexi_postgres PRIVATE_LINKS simdjson::simdjson)
-flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp LINKS flexi_transport_postgres)
