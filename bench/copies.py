@@ -1,7 +1,9 @@
+#!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""`flexiconnect copy` between a file and each system that has a real server, beside `mqb copy` of mq-bridge where that is installed: messages a second,
-each on disk before its source is told."""
+"""Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/benchmarks.md describes the method."""
 
+import argparse
+import dataclasses
 import importlib
 import os
 import pathlib
@@ -9,143 +11,198 @@ import shutil
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
-from collections.abc import Callable
 from typing import Any
 
+import flows
+from copy_data import LineCounter, size_of, verify_file, verify_messages, verify_peer, write_input
+from copy_runs import MIB, PEER_PACKAGE, Run, Runner
+from copy_servers import SERVERS, Server
 from processes import table
 
-TESTS = pathlib.Path(__file__).parent.parent / "tests"
+TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints")]
-SYSTEMS = {"file": "File", "nats": "Nats", "redis": "Redis", "mqtt": "Mqtt", "amqp": "Amqp", "postgres": "Postgres"}
-MESSAGES = 50_000
-LONGEST = 120
-HOW_TO_HAVE_IT = "cargo install mq-bridge-app --version 1.3.0 --no-default-features --features amqp,http,nats,redis-streams,sqlx,mimalloc"
+MESSAGES = 1_000_000
+LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
+FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
+ROWS = [*FILE_ROWS, *SERVERS, "backlog", "latency"]
+HEAD = ["copy", "messages", "messages/s", "× peer", "× bare", "× file", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
-def lines(file: pathlib.Path) -> int:
-    return file.read_bytes().count(b"\n") if file.exists() else 0
+@dataclasses.dataclass
+class Row:
+    """The lists have one entry per round. Ratios are taken within a round."""
+
+    title: str
+    count: int
+    ours: list[Run] = dataclasses.field(default_factory=list)
+    peer: list[Run] = dataclasses.field(default_factory=list)
+    bare_seconds: list[float] = dataclasses.field(default_factory=list)
+    file_seconds: list[float] = dataclasses.field(default_factory=list)
+
+    def cells(self) -> list[Any]:
+        others = ([run.seconds for run in self.peer], self.bare_seconds, self.file_seconds)
+        columns = [
+            [self.count / run.seconds for run in self.ours],
+            *([seconds / run.seconds for seconds, run in zip(other, self.ours, strict=False)] for other in others),
+            *([run.cpu_seconds * 1e6 / self.count for run in runs] for runs in (self.ours, self.peer)),
+            [run.peak_mib for run in self.ours],
+            [run.state_mib for run in self.ours],
+        ]
+        return [self.title, f"{self.count:,}", *(statistics.median(column) if column else "–" for column in columns)]
 
 
-def postgres_of(system: Any) -> str:
-    return str(system.source("")).rstrip("/")
+def peer_file(file: pathlib.Path) -> dict[str, Any]:
+    return {"file": {"path": str(file), "format": "raw", "fsync": "batch"}}
 
 
-# How mqb writes the addresses of `name`, as a source and as a destination, with the guarantees that it has. It has no MQTT session that waits for it, and
-# fills tables by columns alone.
-PEER: dict[str, tuple[Callable[[Any, str], str], Callable[[Any, str], str] | None]] = {
-    "file": (lambda system, name: f"file://{system.folder}/{name}?format=raw", lambda system, name: f"file://{system.folder}/{name}?format=raw&fsync=batch"),
-    "nats": (
-        lambda system, name: f"nats://127.0.0.1:{system.port}?subject={name}&stream={name}",
-        lambda system, name: f"nats://127.0.0.1:{system.port}?subject={name}&stream={name}&deduplicate=true",
-    ),
-    "redis": (
-        lambda system, name: f"redis://127.0.0.1:{system.port}?stream={name}&read_from_start=true",
-        lambda system, name: f"redis://127.0.0.1:{system.port}?stream={name}",
-    ),
-    "amqp": (
-        lambda system, name: f"{system.server.url}?queue={name}&prefetch_count=1000",
-        lambda system, name: f"{system.server.url}?queue={name}&no_declare_queue=true",
-    ),
-    "postgres": (lambda system, name: f"{postgres_of(system)}?table={name}&cursor_column=id&cursor_id={name}", None),
-}
+def copy_to_files(runner: Runner, source: str, given: pathlib.Path, files: int = 1, stdin: Any = subprocess.DEVNULL) -> Run:
+    folder, size = runner.folder / "output", size_of(given)
+    folder.mkdir()
+    outputs = [folder / f"{number}.jsonl" for number in range(files)]
+    run = runner.ours([source, *(f"file:{file}" for file in outputs)], lambda: all(size_of(file) >= size for file in outputs), stdin)
+    for file in outputs:
+        verify_file(file, given)
+    run.state_mib += sum(size_of(file) for file in folder.iterdir() if file not in outputs) / MIB
+    shutil.rmtree(folder)
+    return run
 
 
-class Bridge:
-    """One program that copies."""
-
-    def __init__(self, name: str, from_address: Callable[[Any, str], str], to_address: Callable[[Any, str], str] | None, command: Callable[..., Any]) -> None:
-        self.name, self.from_address, self.to_address, self.command = name, from_address, to_address, command
-
-    def rate(self, folder: pathlib.Path, source: str, destination: str, out: pathlib.Path | None = None) -> float:
-        """Messages a second from its start to its end, or until `out` has them all: a server's queue has no end."""
-        from program import clean_environment  # once the program and the path to it are known
-
-        folder.mkdir()
-        log = folder / "log"
-        command = self.command(folder, source, destination, out is None)
-        start = time.monotonic()
-        with log.open("ab") as said:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=said, stderr=said, cwd=folder, env=clean_environment({}))
-        try:
-            while process.poll() is None and (out is None or lines(out) < MESSAGES):
-                if time.monotonic() - start > LONGEST:
-                    sys.exit(f"{self.name}: {source} to {destination} takes more than {LONGEST} s: {log.read_text()}")
-                time.sleep(0.005)
-            seconds = time.monotonic() - start
-            if process.poll():
-                sys.exit(f"{self.name}: {source} to {destination} failed: {log.read_text()}")
-        finally:
-            process.kill()
-            process.wait()
-        return MESSAGES / seconds
+def peer_to_file(runner: Runner, source: dict[str, Any], given: pathlib.Path, wrapped_lines: int = 0) -> Run:
+    output, size = runner.folder / "peer.jsonl", size_of(given)
+    lines = LineCounter(output)
+    run = runner.peer(source, peer_file(output), lambda: lines() >= wrapped_lines if wrapped_lines else size_of(output) >= size)
+    verify_peer(output.read_bytes(), given)
+    output.unlink()
+    return run
 
 
-def bridges(build: pathlib.Path, scheme: str) -> list[Bridge]:
-    def ours(folder: pathlib.Path, source: str, destination: str, _ends: bool) -> list[Any]:
-        return [build / "flexiconnect", "copy", source, destination, "--data-dir", folder / "data"]
-
-    def theirs(_folder: pathlib.Path, source: str, destination: str, ends: bool) -> list[Any]:
-        return ["mqb", "copy", source, destination, *(["--drain"] if ends else [])]
-
-    all_of_them = [Bridge("flexiconnect", lambda system, name: str(system.source(name)), lambda system, name: str(system.destination(name)), ours)]
-    if scheme in PEER and shutil.which("mqb"):
-        all_of_them.append(Bridge("mqb", *PEER[scheme], theirs))
-    return all_of_them
-
-
-def measure_one(folder: pathlib.Path, system: Any, scheme: str, build: pathlib.Path, rounds: int) -> list[list[float]]:
-    """Of each bridge the rates to a file, then those from one. They take turns."""
-    from system import Message
-
-    messages = [Message(b'{"n":%d,"text":"%s"}' % (number, b"x" * 80)) for number in range(MESSAGES)]
-    given = folder / "given.jsonl"
-    given.write_bytes(b"".join(message.body + b"\n" for message in messages))
-    both = bridges(build, scheme)
-    comes: list[list[float]] = [[] for _ in both]
-    goes: list[list[float]] = [[] for _ in both]
-    peer_file = "?format=raw"
-    for number in range(rounds):
-        for at, bridge in enumerate(both):
-            is_peer = bridge.name == "mqb"
-            name, out = f"in{number}{bridge.name}", folder / f"out{number}{bridge.name}.jsonl"
-            system.create(name)
-            system.put(name, messages)
-            to = f"file://{out}" + (f"{peer_file}&fsync=batch" if is_peer else "")
-            comes[at].append(bridge.rate(folder / f"comes{name}", bridge.from_address(system, name), to, out))
-            if bridge.to_address:
-                name = f"out{number}{bridge.name}"
-                system.create(name)
-                source = f"file://{given}" + (peer_file if is_peer else "")
-                goes[at].append(bridge.rate(folder / f"goes{name}", source, bridge.to_address(system, name)))
-    return comes + goes
+def measure_files(runner: Runner, kind: str, count: int, rounds: int) -> Row:
+    row = Row(FILE_ROWS[kind], max(count * LARGE_MESSAGES // MESSAGES, 1) if kind == "large" else count)
+    given = write_input(runner.folder / "in.jsonl", row.count, LARGE_BYTES if kind == "large" else 100)
+    for _ in range(rounds):
+        if kind == "stdin":
+            with subprocess.Popen(["cat", given], stdout=subprocess.PIPE) as cat:
+                row.ours.append(copy_to_files(runner, "-", given, stdin=cat.stdout))
+        else:
+            row.ours.append(copy_to_files(runner, f"file:{given}", given, 2 if kind == "two" else 1))
+        if kind in ("two", "stdin"):
+            row.file_seconds.append(copy_to_files(runner, f"file:{given}", given).seconds)
+        if kind == "file" and runner.peer_folder:
+            row.peer.append(peer_to_file(runner, peer_file(given), given))
+    given.unlink()
+    return row
 
 
-def cells(rates: list[list[float]]) -> list[Any]:
-    """Our median, and how many times the peer's that is, pair by pair."""
-    ours, theirs = rates[0], rates[1] if len(rates) > 1 else []
-    return [statistics.median(ours), f"{statistics.median(a / b for a, b in zip(ours, theirs, strict=True)):.2f}" if theirs else "–"]
+def read_round(runner: Runner, server: Server, name: str, given: pathlib.Path, row: Row) -> None:
+    messages, peer_name = given.read_bytes().splitlines(), f"peer_{name}"
+    server.system.create(name)
+    server.write(name, messages)
+    row.ours.append(copy_to_files(runner, server.system.source(name), given))
+    server.clear(name)
+    if runner.peer_folder and (endpoints := server.peer_endpoints(peer_name)):
+        server.system.create(peer_name)
+        server.write(peer_name, messages)
+        row.peer.append(peer_to_file(runner, endpoints[0], given, row.count if server.peer_wraps_messages else 0))
+        server.clear(peer_name)
+
+
+def write_round(runner: Runner, server: Server, name: str, given: pathlib.Path, row: Row) -> None:
+    peer_name = f"peer_{name}"
+    server.system.create(name)
+    row.ours.append(runner.ours([f"file:{given}", server.destination(name)], lambda: server.count(name) >= row.count))
+    verify_messages(server.read(name, server.count(name)), given)
+    server.clear(name)
+    if runner.peer_folder and (endpoints := server.peer_endpoints(peer_name)):
+        server.system.create(peer_name)
+        row.peer.append(runner.peer(peer_file(given), endpoints[1], lambda: server.count(peer_name) >= row.count))
+        verify_peer(server.read(peer_name, server.count(peer_name)), given)
+        server.clear(peer_name)
+
+
+def bare_round(server: Server, name: str, given: pathlib.Path, reading: Row, writing: Row) -> None:
+    server.system.create(name)
+    writing.bare_seconds.append(server.write(name, given.read_bytes().splitlines()))
+    start = time.monotonic()
+    received = server.read(name, reading.count)
+    reading.bare_seconds.append(time.monotonic() - start)
+    verify_messages(received, given)
+    server.clear(name)
+
+
+def measure_server(runner: Runner, scheme: str, options: argparse.Namespace) -> list[Row]:
+    kind = getattr(importlib.import_module(f"{scheme}_system"), scheme.capitalize())
+    if missing := kind.missing():
+        print(f"{scheme} was not measured: {missing}\n")
+        return []
+    count, folder = options.count or SERVERS[scheme].default_count, runner.folder / scheme
+    folder.mkdir()
+    given = write_input(folder / "in.jsonl", count)
+    reading, writing = Row(f"{scheme} → file", count), Row(f"file → {scheme}", count)
+    system = kind(folder)
+    system.start()
+    try:
+        server = SERVERS[scheme](system)
+        for number in range(options.rounds):
+            if server.has_bare_client and not options.alone:
+                bare_round(server, f"bare{number}", given, reading, writing)
+            if options.only != "write":
+                read_round(runner, server, f"in{number}", given, reading)
+            if options.only != "read":
+                write_round(runner, server, f"out{number}", given, writing)
+    finally:
+        system.end()
+    shutil.rmtree(folder)
+    return [row for row in (reading, writing) if row.ours]
+
+
+def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
+    import pypi
+
+    binary, count = options.binary.resolve(), options.count or MESSAGES
+    # The test modules read these when they are imported; "services" selects a real Kafka.
+    os.environ.update(FLEXI_BINARY=str(binary), FLEXI_TEST_ON="services")
+    runner = Runner(binary, folder, None if options.alone else pypi.folder_of(PEER_PACKAGE))
+    if not runner.peer_folder and not options.alone:
+        print(f"There is no peer: {PEER_PACKAGE} could not be installed.\n")
+    rows = []
+    try:
+        for name in options.rows:
+            if name in FILE_ROWS:
+                rows.append(measure_files(runner, name, count, options.rounds))
+            elif name in SERVERS:
+                rows += measure_server(runner, name, options)
+    finally:
+        if rows:
+            table(HEAD, [row.cells() for row in rows])
+    if "backlog" in options.rows:
+        flows.measure_backlogs(binary, folder, count)
+    if "latency" in options.rows:
+        flows.measure_latency([binary, *([options.baseline.resolve()] if options.baseline else [])], folder, 2 * count, options.rounds)
+
+
+def parse(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=pathlib.Path)
+    parser.add_argument("rows", nargs="*", default=ROWS, help=f"any of {', '.join(ROWS)}; by default all")
+    parser.add_argument("--count", type=int, help="messages per copy; by default 1,000,000, or fewer for slow servers")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", choices=("read", "write"), help="one direction of a server's two")
+    parser.add_argument("--alone", action="store_true", help="without mq-bridge and bare clients")
+    parser.add_argument("--baseline", type=pathlib.Path, help="an earlier binary to compare latency with")
+    options = parser.parse_args(arguments)
+    if unknown := set(options.rows) - set(ROWS):
+        parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
+    return options
 
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
-    os.environ["FLEXI_BINARY"] = str(build / "flexiconnect")
-    rows = []
-    for scheme, name in SYSTEMS.items():
-        kind = getattr(importlib.import_module(f"{scheme}_system"), name)
-        if missing := kind.missing():
-            print(f"{scheme} was not measured: {missing}")
-            continue
-        own = folder / scheme
-        own.mkdir()
-        system = kind(own)
-        system.start()
-        try:
-            rates = measure_one(own, system, scheme, build, rounds)
-            half = len(rates) // 2
-            rows.append([scheme, *cells(rates[:half]), *cells(rates[half:])])
-        finally:
-            system.end()
     print("### Copies\n")
-    if not shutil.which("mqb"):
-        print(f"There is no mqb to compare with: {HOW_TO_HAVE_IT}\n")
-    table([f"messages a second, {MESSAGES:,} of 100 bytes", "to a file", "× mqb", "from a file", "× mqb"], rows)
+    (folder / "copies").mkdir()
+    run_rows(folder / "copies", parse([str(build / "flexiconnect"), f"--rounds={rounds}"]))
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="flexi-bench-", dir=".") as scratch:
+        run_rows(pathlib.Path(scratch).resolve(), parse(sys.argv[1:]))

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Times one copy by FlexiConnect or by mq-bridge."""
+
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import resource
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+TIMEOUT_SECONDS = 600
+POLL_SECONDS = 0.003
+MIB = 1 << 20
+PEER_PACKAGE = "mq-bridge==1.2.0"
+PEER_SCRIPT = """
+import json, sys, time, mq_bridge
+# The first route initialises the library.
+open("empty", "w").close()
+mq_bridge.Route.from_config({"input": {"file": {"path": "empty"}}, "exit_on_empty": True}).run()
+route = mq_bridge.Route.from_config(json.loads(sys.argv[1]))
+print(time.process_time(), flush=True)
+sys.stdin.readline()
+route.run()
+"""
+
+
+@dataclasses.dataclass
+class Run:
+    seconds: float
+    cpu_seconds: float
+    peak_mib: float
+    state_mib: float = 0
+
+
+def environment(**more: str) -> dict[str, str]:
+    return {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")} | more
+
+
+def peak_mib(pid: int) -> float:
+    """0 once the process has ended. getrusage() would include the memory of this process, from which it was forked."""
+    found = re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())
+    return int(found.group(1)) / 1024 if found else 0
+
+
+def children_cpu_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def watch(process: "subprocess.Popen[bytes]", start: float, complete: Callable[[], bool], log: pathlib.Path, *, ends: bool) -> Run:
+    """The clock stops when the destination has all messages. A process that does not end by itself is then stopped."""
+    cpu_before, peak = children_cpu_seconds(), 0.0
+    try:
+        while True:
+            running = process.poll() is None
+            if running:
+                peak = max(peak, peak_mib(process.pid))
+            if complete():
+                break
+            if process.returncode or time.monotonic() - start > TIMEOUT_SECONDS:
+                sys.exit(f"the copy did not complete: {log.read_text()}")
+            time.sleep(POLL_SECONDS)
+        seconds = time.monotonic() - start
+        if not ends:
+            process.terminate()
+        if process.wait(TIMEOUT_SECONDS) and ends:
+            sys.exit(f"the copy failed: {log.read_text()}")
+    finally:
+        process.kill()
+        process.wait()
+    return Run(seconds, children_cpu_seconds() - cpu_before, peak)
+
+
+@dataclasses.dataclass
+class Runner:
+    binary: pathlib.Path
+    folder: pathlib.Path
+    peer_folder: pathlib.Path | None
+
+    def ours(self, addresses: list[str], complete: Callable[[], bool], stdin: Any = subprocess.DEVNULL) -> Run:
+        data, log = self.folder / "data", self.folder / "copy.log"
+        command = [str(self.binary), "copy", *addresses, "--data-dir", str(data)]
+        os.sync()
+        start = time.monotonic()
+        with log.open("wb") as output:
+            process = subprocess.Popen(command, stdin=stdin, stdout=output, stderr=output, cwd=self.folder, env=environment())
+        run = watch(process, start, complete, log, ends=addresses[0].startswith(("file:", "-")))
+        run.state_mib = sum(file.stat().st_size for file in data.rglob("*") if file.is_file()) / MIB
+        shutil.rmtree(data)
+        return run
+
+    def peer(self, source: dict[str, Any], destination: dict[str, Any], complete: Callable[[], bool]) -> Run:
+        """Starting Python and initialising the library count neither as time nor as CPU time."""
+        log = self.folder / "peer.log"
+        command = [sys.executable, "-c", PEER_SCRIPT, json.dumps({"input": source, "output": destination, "batch_size": 1024})]
+        variables = environment(PYTHONPATH=str(self.peer_folder))
+        with (
+            log.open("wb") as errors,
+            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, cwd=self.folder, env=variables) as process,
+        ):
+            assert process.stdin
+            assert process.stdout
+            startup_cpu = process.stdout.readline()
+            if not startup_cpu:
+                sys.exit(f"mq-bridge did not start: {log.read_text()}")
+            os.sync()
+            process.stdin.close()
+            run = watch(process, time.monotonic(), complete, log, ends=False)
+        run.cpu_seconds -= float(startup_cpu)
+        return run

@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The pipeline within a server: large backlogs, and latency while it is idle or busy."""
+
+import contextlib
+import http.client
+import http.server
+import json
+import pathlib
+import shutil
+import statistics
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from copy_data import size_of, verify_file, write_input
+from copy_runs import POLL_SECONDS, TIMEOUT_SECONDS, environment, peak_mib
+from processes import Server, log_body, median, table
+
+LIMITS = '[queue]\nmax_messages = 100000000\nmax_bytes = "16GiB"\n'
+
+
+class FlowServer(Server):
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, actions: str) -> None:
+        self.settings = folder / "flows.toml"
+        self.settings.write_text(LIMITS + actions)
+        listeners = {f"FLEXI_{transport}_LISTEN": "127.0.0.1:0" for transport in ("HTTP", "GRPC", "RPC")}
+        super().__init__([binary, "--config", self.settings], environment(FLEXI_DATA_DIR=str(folder / "data"), **listeners), r"ready at http://(\S+)")
+        self.connection = http.client.HTTPConnection(self.url, timeout=TIMEOUT_SECONDS)
+
+    def call(self, method: str, path: str, body: str = "") -> Any:
+        self.connection.request(method, path, body.encode(), {"Content-Type": "application/json"})
+        answer = json.load(self.connection.getresponse())
+        if answer["error"]:
+            sys.exit(f"{method} {path}: {answer['message']}")
+        return answer.get("data")
+
+    def reload(self, actions: str) -> None:
+        self.settings.write_text(LIMITS + actions)
+        self.call("POST", "/system/reload")
+
+    def latency(self, method: str, path: str, body: str = "", until: Callable[[], bool] | None = None) -> list[float]:
+        """p50 and p99 in milliseconds of one request at a time: 500 of them, or as many as fit before `until` holds."""
+        times: list[float] = []
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while len(times) < (2 if until else 500) or (until and not until() and time.monotonic() < deadline):
+            start = time.monotonic()
+            self.call(method, path, body)
+            times.append((time.monotonic() - start) * 1000)
+            time.sleep(0.001)
+        return [statistics.median(times), statistics.quantiles(times, n=100, method="inclusive")[98]]
+
+
+def wait_until(condition: Callable[[], Any], what: str, pause: float = POLL_SECONDS) -> None:
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not condition():
+        if time.monotonic() > deadline:
+            sys.exit(f"timed out waiting for {what}")
+        time.sleep(pause)
+
+
+@contextlib.contextmanager
+def unavailable_webhook() -> Iterator[tuple[str, list[str]]]:
+    """The address of a receiver that answers 503, and the ids that it has seen."""
+    ids: list[str] = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            self.rfile.read(int(self.headers["Content-Length"]))
+            ids.append(self.headers["X-Flexi-Id"])
+            with contextlib.suppress(ConnectionError):
+                self.send_error(503)
+
+        def log_message(self, *_: Any) -> None:
+            pass
+
+    class Receiver(http.server.ThreadingHTTPServer):
+        request_queue_size = 256
+
+    with Receiver(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}/", ids
+        finally:
+            server.shutdown()
+
+
+def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[Any]:
+    """Builds a backlog during an outage, restarts, and then points the destination at a file."""
+    folder.mkdir()
+    given, output = write_input(folder / "in.jsonl", count), folder / "out.jsonl"
+
+    def action(url: str) -> str:
+        return f'[actions.orders]\nfrom = ["file:{given}"]\nto = [{{ name = "out", url = "{url}" }}]\n'
+
+    with unavailable_webhook() as (webhook, ids):
+        with FlowServer(binary, folder, action(webhook)) as server:
+            wait_until(lambda: ids and server.call("GET", "/system")["queue"]["depth"] == count, "the backlog", 0.1)
+            filling_mib = peak_mib(server.process.pid)
+        with FlowServer(binary, folder, action(webhook)) as server:
+            if (state := server.call("GET", f"/receipts/{ids[0]}")["state"]) != "queued":
+                sys.exit(f"the receipt of a pending message says {state}")
+            receipt_ms = server.latency("GET", f"/receipts/{ids[0]}")[0]
+            start = time.monotonic()
+            server.reload(action(f"file:{output}"))
+            wait_until(lambda: size_of(output) >= size_of(given), "the backlog to drain")
+            row = [f"{count:,}", count / (time.monotonic() - start), filling_mib, peak_mib(server.process.pid), server.ready_ms, receipt_ms]
+    verify_file(output, given)
+    shutil.rmtree(folder)
+    return row
+
+
+def measure_backlogs(binary: pathlib.Path, folder: pathlib.Path, count: int) -> None:
+    rows = [backlog_row(binary, folder / "backlog", size) for size in (count, 10 * count)]
+    table(["backlog", "drained/s", "peak MiB, filling", "peak MiB, draining", "start-up ms", "receipt ms"], rows)
+
+
+def latencies(binary: pathlib.Path, folder: pathlib.Path, given: pathlib.Path) -> dict[str, list[float]]:
+    folder.mkdir()
+    output = folder / "out.jsonl"
+    idle = f'[actions.single]\nto = ["file:{folder}/single.jsonl"]\n'
+    message = json.dumps({"action": "single", "ack": "stored", "single": {"text": "x" * 88}})
+    with FlowServer(binary, folder, idle) as server:
+        rows = {
+            "one message to a file, `stored`": server.latency("POST", "/handle", message),
+            "`POST /`": server.latency("POST", "/"),
+            "log `stored`": server.latency("POST", "/handle", log_body()),
+        }
+        server.reload(f'{idle}[actions.bulk]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n')
+        rows["log `stored` beside a busy pipeline"] = server.latency("POST", "/handle", log_body(), lambda: size_of(output) >= size_of(given))
+    verify_file(output, given)
+    shutil.rmtree(folder)
+    return rows
+
+
+def measure_latency(binaries: list[pathlib.Path], folder: pathlib.Path, count: int, rounds: int) -> None:
+    """A second binary is the baseline; the two take turns."""
+    given = write_input(folder / "busy.jsonl", count)
+    results = [[latencies(binary, folder / "latency", given) for binary in binaries] for _ in range(rounds)]
+    rows = [[name, *median([[value for each in result for value in each[name]] for result in results])] for name in results[0][0]]
+    table(["latency in ms", "p50", "p99", "baseline p50", "baseline p99"][: len(rows[0])], rows)
+    given.unlink()
