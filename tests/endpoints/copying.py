@@ -15,11 +15,11 @@ STOP_SECONDS = 15
 class Copy:
     """One run of it. The same source and destinations in the same folder go on where the last run stopped."""
 
-    def __init__(self, folder, source, *destinations, settings=None):
+    def __init__(self, folder, source, *destinations, settings=None, binary=BINARY):
         self.log = folder / "copy.log"
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                [BINARY, "copy", source, *destinations, "--data-dir", folder / "data"],
+                [binary, "copy", source, *destinations, "--data-dir", folder / "data"],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -36,10 +36,19 @@ class Copy:
         try:
             return self.process.wait(seconds)
         except subprocess.TimeoutExpired:
-            self.kill()
+            self.close()
             raise AssertionError(f"it did not end within {seconds} s\n{self.said()}") from None
 
+    def finish(self):
+        """Waits until a finite source has been delivered."""
+        assert self.wait(60) == 0, self.said()
+
     def kill(self):
+        """Fails if the copy has already ended, because the test would then not exercise recovery."""
+        self.close()
+        assert self.process.returncode == -signal.SIGKILL, f"the copy ended with {self.process.returncode} before it was killed\n{self.said()}"
+
+    def close(self):
         self.process.kill()
         self.process.wait()
 
@@ -47,39 +56,44 @@ class Copy:
         return self.log.read_text()
 
 
-@contextlib.contextmanager
-def copying(folder, source, *destinations, settings=None):
+def copying(folder, source, *destinations, settings=None, binary=BINARY):
     """Runs it until the block ends, however that ends."""
-    copy = Copy(folder, source, *destinations, settings=settings)
-    try:
-        yield copy
-    finally:
-        if copy.process.poll() is None:
-            copy.kill()
+    return contextlib.closing(Copy(folder, source, *destinations, settings=settings, binary=binary))
 
 
-def kill_behind_a_delivery(folder, destination, bodies):
-    """Copies them from a file, with a kill at the worst moment: the destination has messages that the data folder has not noted."""
-    source = folder / "in.jsonl"
+def append_lines(file, bodies):
+    with file.open("ab") as opened:
+        opened.write(b"".join(body + b"\n" for body in bodies))
 
-    def copy_to_the_end():
-        with copying(folder, f"file://{source}", destination) as copy:
-            assert copy.wait(60) == 0, copy.said()
 
-    def alter(statement):
-        [file] = folder.glob("data/copies/*/flexiconnect.db")
-        with contextlib.closing(sqlite3.connect(file)) as database:
-            database.execute(statement)
+def execute_sql(folder, statement):
+    """Runs a statement on the only database below the folder."""
+    [file] = folder.glob("data/**/flexiconnect.db")
+    with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as database:
+        return database.execute(statement).fetchall()
+
+
+def kill_behind_a_delivery(folder, destination, bodies, run=copying):
+    """Delivers the bodies from a file and kills the process while the destination holds records whose delivery is not committed.
+
+    This happens twice: at the first delivery, when no cursor has been saved yet, and after committed deliveries."""
+    source, failure = folder / "in.jsonl", "delivery progress cannot be saved"
+
+    def run_to_the_end():
+        with run(folder, f"file://{source}", destination) as flow:
+            flow.finish()
+            return flow.said().count(failure)
 
     source.touch()
-    copy_to_the_end()  # makes the database
-    alter(f"CREATE TRIGGER stuck BEFORE INSERT ON queue_ids WHEN new.seq > {len(bodies) * 2 // 3} BEGIN SELECT raise(ABORT, 'stuck'); END")
-    source.write_bytes(b"".join(body + b"\n" for body in bodies))
-    with copying(folder, f"file://{source}", destination) as copy:
-        eventually(lambda: "a source waits for the queue" in copy.said(), "nothing more is noted")
-        copy.kill()
-    alter("DROP TRIGGER stuck")
-    copy_to_the_end()
+    failures = run_to_the_end()  # creates the database
+    for part in (bodies[: len(bodies) // 3], bodies[len(bodies) // 3 :]):
+        execute_sql(folder, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END")
+        append_lines(source, part)
+        with run(folder, f"file://{source}", destination) as flow:
+            eventually(lambda flow=flow, before=failures: flow.said().count(failure) > before, "the commit of a delivery fails")
+            flow.kill()
+        execute_sql(folder, "DROP TRIGGER stuck")
+        failures = run_to_the_end()
 
 
 def copy_to_each(folder, tries, password):

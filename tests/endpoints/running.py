@@ -33,4 +33,6 @@ def running(request, tmp_path_factory):
 def system(running, request):
     """With a name that no other test uses, for what it makes there."""
     running.name = request.node.name.split("[")[0].removeprefix("test_").replace("_", "-")
+    if mode := request.node.callspec.params.get("run"):
+        running.name = f"{mode}-{running.name}"
     return running

@@ -1,16 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What docs/endpoints.md promises of every source and destination, on its real server."""
+"""What docs/endpoints.md promises of every source and destination, on its real server.
 
-import collections
+Test ids name the system and the mode (see modes.py), so `-k "redis and copy"` selects one combination."""
+
+import concurrent.futures
 import os
 import subprocess
+import time
 
 import pytest
 from running import running, system  # noqa: F401, I001  fixtures, and where the next ones are
-from copying import copying, kill_behind_a_delivery
+from copying import append_lines, copying, kill_behind_a_delivery
+from modes import FULL_MATRIX, in_modes, run  # noqa: F401
 from program import BINARY, clean_environment
 from system import Message
-from waiting import eventually
+from waiting import OUTAGE_SECONDS, eventually
+
+KILLS = int(os.environ.get("FLEXI_TEST_KILLS", 4))  # `make soak` has more
+KILL_DELAYS_SECONDS = (0.002, 0, 0.005, 0.015, 0.001, 0.04)
+
+every_mode = in_modes("copy", "embedded", "rabbitmq")
+every_mode_in_soak = in_modes("copy", in_soak=("embedded", "rabbitmq"))
 
 
 def numbered(count, first=0):
@@ -50,46 +60,102 @@ def same(system, got, wanted):
     return got == wanted if system.in_order else sorted(got) == sorted(wanted)
 
 
-def check_stored(system, messages):
-    """None is lost, and none is there twice where that is promised."""
-    counts = collections.Counter(bodies(system.read(system.name)))
-    assert set(counts) == set(bodies(messages)), "something is lost"
-    if system.stores_once:
-        assert max(counts.values()) == 1, f"{sum(count > 1 for count in counts.values())} are there twice"
+def check_delivered(system, got, messages):
+    """Nothing is lost, first occurrences are in order, and only at-least-once systems have repeats."""
+    first, wanted = list(dict.fromkeys(got)), bodies(messages)
+    lost, unexpected = set(wanted) - set(first), set(first) - set(wanted)
+    assert not lost, f"{len(lost)} messages are lost"
+    assert not unexpected
+    repeats = len(got) - len(first)
+    assert not (system.stores_once and repeats), f"{repeats} messages are repeated"
+    if system.in_order:
+        wrong = [index for index, body in enumerate(first) if body != wanted[index]]
+        assert not wrong, f"{len(wrong)} messages are out of order, from index {wrong[0]}: {first[wrong[0] : wrong[0] + 5]}"
 
 
-def test_comes_in(system, tmp_path):
+def wait_for(read, count, flow):
+    """Waits until `read()` returns that many distinct messages."""
+    try:
+        eventually(lambda: len(set(read())) >= count or flow.process.poll() is not None, f"{count} messages have arrived")
+        assert flow.process.poll() is None, f"the process ended with {flow.process.returncode}"
+    except AssertionError as error:
+        raise AssertionError(f"{error}; {len(set(read()))} have arrived\n{flow.said()[-4000:]}") from None
+
+
+def deliver_with_kills(run, folder, source, destination, put, read):
+    """Feeds an endless source in steps and kills the process just after it starts writing each time. Returns the messages."""
+
+    def last_writes():
+        return [file.stat().st_mtime_ns for file in (*folder.glob("data/**/*-wal"), *folder.glob("out.jsonl"))]
+
+    def feed(first, end):
+        for step in range(first, end, 300):
+            put(messages[step : step + 300])
+
+    kills = KILLS if run is copying or FULL_MATRIX else 1
+    messages = numbered(1000 * kills + 100)
+    for kill in range(kills):
+        first = 1000 * kill
+        put(messages[first : first + 100])
+        with run(folder, source, destination) as flow, concurrent.futures.ThreadPoolExecutor(1) as feeder:
+            wait_for(read, first + 100, flow)
+            idle = last_writes()
+            feeding = feeder.submit(feed, first + 100, first + 1000)
+            eventually(lambda idle=idle: last_writes() != idle, "the process is writing", interval=0.001)
+            time.sleep(KILL_DELAYS_SECONDS[kill % len(KILL_DELAYS_SECONDS)])
+            flow.kill()
+            feeding.result()
+    put(messages[-100:])
+    with run(folder, source, destination) as flow:
+        wait_for(read, len(messages), flow)
+        assert flow.stop() == 0, flow.said()
+    assert "dead-lettered" not in flow.said()
+    return messages
+
+
+def wait_for_subscriber(system, messages):
+    """A destination without storage is read by a subscriber, which receives the last messages a moment later."""
+    if not system.stores_once:
+        eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "the subscriber has all messages")
+
+
+@every_mode
+def test_comes_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     messages, before = numbered(300), 200 if system.resumes else 0
     system.put(system.name, messages[:before])
-    with copying(tmp_path, url, f"file://{out}") as copy:
+    with run(tmp_path, url, f"file://{out}") as flow:
         eventually(lambda: len(lines(out)) >= before, "what was there has come")
         system.put(system.name, messages[before:])
         eventually(lambda: len(lines(out)) >= 300, "what came later, too")
-        assert copy.stop() == 0, copy.said()
+        assert flow.stop() == 0, flow.said()
     assert same(system, lines(out), bodies(messages))
 
 
-def test_goes_out(system, tmp_path):
+@every_mode
+def test_goes_out(system, run, tmp_path):
     url, messages = destination_of(system), numbered(300)
-    with copying(tmp_path, write_lines(tmp_path, messages), url) as copy:
-        assert copy.wait(60) == 0, copy.said()
+    with run(tmp_path, write_lines(tmp_path, messages), url) as flow:
+        flow.finish()
+    wait_for_subscriber(system, messages)
     assert same(system, bodies(system.read(system.name)), bodies(messages))
 
 
-def test_is_taken_up_where_it_stopped(system, tmp_path):
+@every_mode_in_soak
+def test_is_taken_up_where_it_stopped(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     if not system.resumes:
         pytest.skip("it keeps nothing for who is away")
     for number in range(3):
         system.put(system.name, numbered(10, 10 * number))
-        with copying(tmp_path, url, f"file://{out}") as copy:
+        with run(tmp_path, url, f"file://{out}") as flow:
             eventually(lambda number=number: len(lines(out)) >= 10 * (number + 1), "it goes on")
-            assert copy.stop() == 0, copy.said()
+            assert flow.stop() == 0, flow.said()
     assert same(system, lines(out), bodies(numbered(30)))
 
 
-def test_a_message_comes_through_whole(system, tmp_path):
+@every_mode
+def test_a_message_comes_through_whole(system, run, tmp_path):
     url, behind = source_of(system), f"{system.name}-2"
     to = destination_of(system, behind)
     messages = [Message(b'{"a": 1.0}')]
@@ -100,87 +166,99 @@ def test_a_message_comes_through_whole(system, tmp_path):
     if "bytes" in system.keeps:
         messages.append(Message(bytes(range(256))))
         messages.append(Message(b"two\nlines"))
-    with copying(tmp_path, url, to) as copy:
+    with run(tmp_path, url, to) as flow:
         system.put(system.name, messages)
         eventually(lambda: len(system.read(behind)) >= len(messages), "all have come")
-        assert copy.stop() == 0, copy.said()
-    assert sorted(system.read(behind)) == sorted(messages)
+        assert flow.stop() == 0, flow.said()
+    assert same(system, system.read(behind), messages)
 
 
-def test_a_source_made_anew_brings_new_messages(system, tmp_path):
+@every_mode_in_soak
+def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
     """Its numbers begin again, and its messages are no duplicates."""
     url, out = source_of(system), tmp_path / "out.jsonl"
     if not system.resumes:
         pytest.skip("it has no numbers")
     system.put(system.name, numbered(5))
-    with copying(tmp_path, url, f"file://{out}") as copy:
+    with run(tmp_path, url, f"file://{out}") as flow:
         eventually(lambda: len(lines(out)) >= 5, "the first ones have come")
-        assert copy.stop() == 0, copy.said()
+        assert flow.stop() == 0, flow.said()
     system.recreate(system.name)
     system.put(system.name, numbered(5))
-    with copying(tmp_path, url, f"file://{out}") as copy:
+    with run(tmp_path, url, f"file://{out}") as flow:
         eventually(lambda: len(lines(out)) >= 10, "those of the new one, too")
-        assert copy.stop() == 0, copy.said()
-    assert sorted(lines(out)) == sorted(bodies(numbered(5)) * 2)
+        assert flow.stop() == 0, flow.said()
+    assert same(system, lines(out), bodies(numbered(5)) * 2)
 
 
-KILLS = int(os.environ.get("FLEXI_TEST_KILLS", 4))  # `make soak` has more
-
-
-def test_our_process_is_killed_while_messages_come_in(system, tmp_path):
+@every_mode
+def test_our_process_is_killed_while_messages_come_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     if not system.resumes:
         pytest.skip("it keeps nothing for who is away")
-    messages = numbered(1000 * KILLS)
-    system.put(system.name, messages)
-    for kill in range(KILLS):
-        with copying(tmp_path, url, f"file://{out}") as copy:
-            eventually(lambda kill=kill: len(lines(out)) > 700 * kill, "it goes on")
-            copy.kill()
-    with copying(tmp_path, url, f"file://{out}") as copy:
-        eventually(lambda: len(set(lines(out))) == len(messages), "nothing is lost")
-        assert copy.stop() == 0, copy.said()
-    assert not system.stores_once or len(lines(out)) == len(messages), "some are there twice"
-    assert copy.said().count("dead-lettered") == 0
+    messages = deliver_with_kills(run, tmp_path, url, f"file://{out}", lambda step: system.put(system.name, step), lambda: lines(out))
+    check_delivered(system, lines(out), messages)
 
 
-def test_our_process_is_killed_while_messages_go_out(system, tmp_path):
-    url, messages = destination_of(system), numbered(1000 * KILLS)
-    source = write_lines(tmp_path, messages)
-    for kill in range(KILLS):
-        with copying(tmp_path, source, url) as copy:
-            eventually(lambda kill=kill: len(system.read(system.name)) > 700 * kill or copy.process.poll() is not None, "it goes on")
-            copy.kill()
-    with copying(tmp_path, source, url) as copy:
-        assert copy.wait(60) == 0, copy.said()
-    check_stored(system, messages)
+@every_mode
+def test_our_process_is_killed_while_messages_go_out(system, run, tmp_path):
+    url, file = destination_of(system), tmp_path / "in.jsonl"
+    source = f"file://{file}?follow=yes"
+    messages = deliver_with_kills(run, tmp_path, source, url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name))
+    check_delivered(system, bodies(system.read(system.name)), messages)
 
 
-def test_our_process_is_killed_between_a_delivery_and_its_note(system, tmp_path):
+@in_modes("copy", in_soak=("embedded",))  # with RabbitMQ as the queue there is no journal
+def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_path):
     messages = numbered(4000)
-    kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages))
-    if not system.stores_once:  # as a subject that somebody listens to, who hears the last ones a moment later
-        eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "all are heard")
-    check_stored(system, messages)
+    kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages), run)
+    wait_for_subscriber(system, messages)
+    check_delivered(system, bodies(system.read(system.name)), messages)
 
 
-def test_its_server_is_killed(system, tmp_path):
+@every_mode_in_soak
+def test_its_server_is_killed(system, run, tmp_path):
     """Under way in both directions: from one topic of it to another."""
     if not system.has_server or not system.survives:
         pytest.skip("it has no server, or one that forgets")
     url, behind = source_of(system), f"{system.name}-2"
     to = destination_of(system, behind)
     messages = numbered(2000)
-    system.put(system.name, messages[:1000])
-    with copying(tmp_path, url, to) as copy:
-        eventually(lambda: len(system.read(behind)) > 100, "it goes on")
+    system.put(system.name, messages[:200])
+    with run(tmp_path, url, to) as flow:
+        wait_for(lambda: system.read(behind), 100, flow)
+        system.put(system.name, messages[200:1000])
         system.kill()
         system.start()
         system.put(system.name, messages[1000:])
-        eventually(lambda: len(set(system.read(behind))) == len(messages), "nothing is lost")
-        assert copy.stop() == 0, copy.said()
-    got = bodies(system.read(behind))
-    assert not system.stores_once or len(got) == len(messages)
+        wait_for(lambda: system.read(behind), len(messages), flow)
+        assert flow.stop() == 0, flow.said()
+    check_delivered(system, bodies(system.read(behind)), messages)
+
+
+@pytest.mark.outage
+@every_mode_in_soak
+def test_order_is_kept_through_an_outage(system, run, tmp_path):
+    """Messages keep arriving before, during and after the outage of the destination."""
+    if not system.has_server or not system.survives:
+        pytest.skip("it has no server, or one that forgets")
+    url, file, messages = destination_of(system), tmp_path / "in.jsonl", numbered(500)
+
+    def trickle(part, seconds):
+        for message in part:
+            append_lines(file, [message.body])
+            time.sleep(seconds / len(part))
+
+    append_lines(file, bodies(messages[:100]))
+    with run(tmp_path, f"file://{file}?follow=yes", url) as flow:
+        wait_for(lambda: system.read(system.name), 100, flow)
+        system.kill()
+        trickle(messages[100:400], OUTAGE_SECONDS + 1)
+        system.start()
+        trickle(messages[400:], 0.5)
+        wait_for(lambda: system.read(system.name), len(messages), flow)
+        assert flow.stop() == 0, flow.said()
+    check_delivered(system, bodies(system.read(system.name)), messages)
 
 
 def test_a_server_that_is_away_is_named(system, tmp_path):

@@ -113,8 +113,7 @@ def test_sources_bring_messages_of_an_action(make_instance, services, tmp_path):
         assert hops[0]["at"] == f"from:file://{tmp_path}/in.jsonl"
 
 
-def test_many_messages_go_directly_and_each_has_its_receipt(make_instance, tmp_path):
-    """Past the queue, which knows them all the same."""
+def test_each_message_of_a_large_batch_has_its_receipt(make_instance, tmp_path):
     count, orders, out = 3000, tmp_path / "in.jsonl", tmp_path / "out.jsonl"
     orders.write_text("".join(f'{{"n":{n}}}\n' for n in range(count)))
     settings = {"FLEXI_ACTIONS_ORDERS_FROM": f"file://{orders}?id=n", "FLEXI_ACTIONS_ORDERS_TO": f"file://{out}"}
@@ -212,10 +211,10 @@ def test_messages_are_left_out_and_shaped(make_instance, services, tmp_path):
         large = client.post(
             "/handle", content='{"action":"orders","orders":{"id":12345678901234567890123,"total":500}}', headers={"Content-Type": "application/json"}
         )
-        eventually(lambda: receipt_of(client, large)["state"] == "stored" and receipt_of(client, small)["state"] == "stored", "both are done")
+        eventually(lambda: receipt_of(client, large)["state"] == "stored" and receipt_of(client, small)["state"] == "filtered", "both are done")
         assert 'flexi_filtered_total{action="orders"} 1' in client.get("/metrics").text
         text = client.post("/handle", json={"action": "orders", "orders": "no object"})
-        eventually(lambda: receipt_of(client, text)["state"] == "stored", "what is no object has no total")
+        eventually(lambda: receipt_of(client, text)["state"] == "filtered", "what is no object has no total")
     assert [request["body"] for request in services[0].requests] == [b'{"order":12345678901234567890123}']
 
 
