@@ -50,6 +50,7 @@ struct CallContext {
   /// Where the message has been, oldest first, each with microseconds since 1970: "broker@1795000000000000 listener@…".
   /// Transports carry it as it is; at most kMaxHopsBytes.
   std::string hops{};
+  bool from_this_machine = false;  ///< set at admission, and carried by no transport
 
   static constexpr std::size_t kMaxBearerBytes = 4096;
   static constexpr std::size_t kMaxHopsBytes = 1024;

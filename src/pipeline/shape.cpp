@@ -7,9 +7,6 @@
 
 namespace flexi::pipeline {
 
-using drivers::wire::content_of;
-using drivers::wire::payload_of;
-
 using core::Result;
 using drivers::sqlite::Expression;
 
@@ -35,29 +32,37 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));
 }
 
-Result<std::optional<core::Json>> Shape::apply(const core::Request& request) const {
-  auto* payload = request.payload.get_if<core::Json>();
-  if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
-  FLEXI_TRY(auto content, content_of(*payload));
+Result<Shape::Evaluation> Shape::evaluate(const core::Record& record, std::string_view id, std::string_view action) const {
   runtime::JsonWriter headers;
   headers.begin_object();
-  for (auto& [name, value] : content.headers) headers.field(name, std::string_view(value));
+  for (const auto& header : record.headers) headers.field(header.name, header.value.value_or(""));
   const auto header_text = headers.end_object().take();
-  const auto or_null = [](const std::string& text) { return text.empty() ? std::string_view() : std::string_view(text); };
-  const std::string_view values[] = {content.bytes, or_null(content.key), or_null(content.type), header_text, request.id.str(), request.action};
-  const auto evaluate = [&values](const Expression& expression, const char* name) -> Result<std::optional<std::string>> {
+  const auto or_null = [](std::string_view text) { return text.empty() ? std::string_view() : text; };
+  const std::string_view values[] = {record.value_bytes(), or_null(record.key_bytes()), or_null(record.content_type), header_text, id, action};
+  const auto value_of = [&values](const Expression& expression, const char* name) -> Result<std::optional<std::string>> {
     auto value = expression.evaluate(values);
     if (!value) return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + value.error().message);
     return value;
   };
   if (impl_->when) {
-    FLEXI_TRY(auto wanted, evaluate(*impl_->when, "when"));
-    if (wanted != "1") return std::optional<core::Json>();
+    FLEXI_TRY(auto wanted, value_of(*impl_->when, "when"));
+    if (wanted != "1") return Evaluation{.wanted = false};
   }
-  if (!impl_->shape) return std::optional(*payload);
-  FLEXI_TRY(auto made, evaluate(*impl_->shape, "shape"));
-  content.bytes = made.value_or("null");
-  return std::optional(payload_of(content));
+  if (!impl_->shape || !record.value) return Evaluation{};  // a tombstone stays one
+  FLEXI_TRY(auto made, value_of(*impl_->shape, "shape"));
+  return Evaluation{.value = std::move(made).value_or("null")};
+}
+
+Result<std::optional<core::Json>> Shape::apply(const core::Request& request) const {
+  auto* payload = request.payload.get_if<core::Json>();
+  if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
+  FLEXI_TRY(auto content, drivers::wire::content_of(*payload));
+  std::string headers;
+  FLEXI_TRY(auto shaped, evaluate(drivers::wire::view_of(content, headers), request.id.str(), request.action));
+  if (!shaped.wanted) return std::optional<core::Json>();
+  if (!shaped.value) return std::optional(*payload);
+  content.bytes = std::move(*shaped.value);
+  return std::optional(drivers::wire::payload_of(content));
 }
 
 namespace {
@@ -73,6 +78,7 @@ class Shaped final : public core::Client {
       filtered_.add();
       core::Reply reply;
       reply.message = "filtered";
+      reply.filtered = true;
       co_return reply;
     }
     request.payload = std::move(*payload);

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/request.hpp"
+#include "core/record.hpp"
 #include "core/transport.hpp"
 #include "runtime/telemetry/metrics.hpp"
 
@@ -18,6 +18,13 @@ class Shape {
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape);
   ~Shape();
+
+  struct Evaluation {
+    bool wanted = true;
+    std::optional<std::string> value{};  ///< none: unchanged
+  };
+  /// @return invalid_argument if an expression cannot read the record
+  core::Result<Evaluation> evaluate(const core::Record& record, std::string_view id, std::string_view action) const;
 
   /// @return the payload to deliver; none where the message is left out; invalid_argument where an expression can't read it
   core::Result<std::optional<core::Json>> apply(const core::Request& request) const;

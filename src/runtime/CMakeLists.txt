@@ -5,7 +5,7 @@ find_package(simdjson CONFIG REQUIRED)
 find_package(ZLIB REQUIRED)
 find_library(UNISTRING unistring REQUIRED)
 flexi_library(flexi_runtime
-  SOURCES async/attempt.cpp text/base64.cpp async/blocking_pool.cpp telemetry/buckets.cpp text/charset.cpp text/compact_json.cpp async/completion.cpp config/config.cpp config/config_check.cpp config/config_print.cpp async/coroutine_pool.cpp async/event_buffer.cpp text/gzip.cpp text/json.cpp text/json_fault.cpp text/known_ids_json.cpp late_library.cpp telemetry/log_sink.cpp telemetry/metrics.cpp text/moment.cpp new_file.cpp page_budget.cpp telemetry/readiness.cpp text/refused_json.cpp retention_guard.cpp text/search_terms.cpp config/service_links.cpp service_manager.cpp async/shards.cpp config/spelling.cpp async/task_scope.cpp
+  SOURCES async/attempt.cpp text/base64.cpp async/blocking_pool.cpp telemetry/buckets.cpp text/charset.cpp text/compact_json.cpp async/completion.cpp config/address_secrets.cpp config/config.cpp config/config_check.cpp config/config_print.cpp async/coroutine_pool.cpp async/event_buffer.cpp text/gzip.cpp text/json.cpp text/json_fault.cpp text/known_ids_json.cpp late_library.cpp telemetry/log_sink.cpp telemetry/metrics.cpp text/moment.cpp new_file.cpp page_budget.cpp telemetry/readiness.cpp text/refused_json.cpp retention_guard.cpp text/search_terms.cpp config/service_links.cpp service_manager.cpp async/shards.cpp config/spelling.cpp async/task_scope.cpp
           text/text_file.cpp config/toml_advice.cpp text/trace_json.cpp config/typed_values.cpp text/unicode.cpp config/units.cpp text/url_login.cpp
   LINKS flexi_core
   PRIVATE_LINKS Boost::json spdlog::spdlog tomlplusplus::tomlplusplus prometheus-cpp::core simdjson::simdjson ZLIB::ZLIB ${UNISTRING})

@@ -8,9 +8,11 @@
 #include <mutex>
 #include <thread>
 
+#include "apps/backup/journal_restore.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "queues/embedded/parking.hpp"
 #include "runtime/new_file.hpp"
+#include "stores/journal/sqlite_journal.hpp"
 #include "stores/sqlite/sent_mails.hpp"
 
 namespace flexi::apps {
@@ -111,15 +113,26 @@ Result<Waiting> check_backup(const std::string& file) {
   return waiting;
 }
 
-Result<void> park(const PartialDatabase& copy) {
+Result<void> park(drivers::sqlite::Database& database, const std::string& path, bool has_journal) {
+  constexpr std::string_view kReason = "parked when a backup was restored: it may have gone out since the backup was made";
+  FLEXI_TRY(queues::embedded::park_waiting(database, kReason, std::chrono::system_clock::now()));
+  FLEXI_TRY(stores::sqlite::give_up_waiting_mails(database));
+  return has_journal ? dead_letter_journal(database, path, kReason) : core::ok();
+}
+
+Result<void> prepare_restored(const PartialDatabase& copy, Queued queued, bool has_journal) {
+  if (queued == Queued::keep && !has_journal) return core::ok();
   {
     runtime::Metrics metrics;
     drivers::sqlite::DatabaseOptions options;
     options.path = copy.path();
     FLEXI_TRY(auto database, drivers::sqlite::Database::open(options, runtime::LogSink::none(), metrics));
-    constexpr std::string_view kReason = "parked when a backup was restored: it may have gone out since the backup was made";
-    FLEXI_TRY(queues::embedded::park_waiting(*database, kReason, std::chrono::system_clock::now()));
-    FLEXI_TRY(stores::sqlite::give_up_waiting_mails(*database));
+    if (has_journal) {
+      FLEXI_TRY(stores::journal::begin_new_epoch(*database));
+    }
+    if (queued == Queued::park) {
+      FLEXI_TRY(park(*database, copy.path(), has_journal));
+    }
   }
   // Closed, it is one file again, unless the disk refused.
   if (fs::exists(copy.path() + "-wal")) return core::unavailable("can't write " + copy.path() + ": is the disk full?");
@@ -167,7 +180,11 @@ Result<std::vector<std::string>> parts_of_backup(const std::string& file) {
 Result<std::vector<std::string>> restore(const std::string& data_directory, const std::string& file, const RestoreOptions& options) {
   const auto& progress = options.progress;
   if (progress) progress("checking the backup", std::nullopt);
-  FLEXI_TRY(const auto waiting, check_backup(file));
+  FLEXI_TRY(auto waiting, check_backup(file));
+  FLEXI_TRY(const auto journal, journal_of_backup(file));
+  if (journal)
+    for (auto& cursor : journal->cursors)
+      if (const auto count = cursor.counts.pending + cursor.counts.delayed; count > 0) waiting[cursor.identity.label] += count;
   FLEXI_TRY(auto directory, DataDirectory::open(data_directory));
   const auto database = directory.database_file();
   if (fs::exists(database)) return core::conflict("the data folder " + data_directory + " holds data already: move it away first");
@@ -177,9 +194,7 @@ Result<std::vector<std::string>> restore(const std::string& data_directory, cons
   }
   const PartialDatabase copy(database);
   FLEXI_TRY(copy_database(file, copy, progress));
-  if (queued == Queued::park) {
-    FLEXI_TRY(park(copy));
-  }
+  FLEXI_TRY(prepare_restored(copy, queued, journal.has_value()));
   FLEXI_TRY(auto set_aside, set_aside_companions(database));
   FLEXI_TRY(copy.publish());
   if (progress) progress("copying", 100);

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "apps/cli/commands.hpp"
-#include "apps/server/copy.hpp"
+#include "apps/flows/copy.hpp"
 #include "drivers/wire/content.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -21,8 +21,8 @@ class CopyProgress {
   void tell(const Copied& now) {
     const auto time = std::chrono::steady_clock::now();
     const std::chrono::duration<double> since = time - told_;
-    const auto rate = static_cast<std::uint64_t>(static_cast<double>(now.taken - last_) / std::max(since.count(), 0.001));
-    told_ = time, last_ = now.taken;
+    const auto rate = static_cast<std::uint64_t>(static_cast<double>(now.read - last_) / std::max(since.count(), 0.001));
+    told_ = time, last_ = now.read;
     // A terminal has one line that changes, a log a line every so often.
     if (terminal_) std::cerr << "\r\x1b[K" << words(now) << ", " << rate << " a second" << failure(now) << std::flush;
     else if (time - logged_ >= std::chrono::seconds(30)) logged_ = time, std::cerr << words(now) << ", " << rate << " a second" << failure(now) << std::endl;
@@ -31,8 +31,8 @@ class CopyProgress {
 
  private:
   static std::string words(const Copied& now) {
-    return std::to_string(now.taken) + (now.taken == 1 ? " message, " : " messages, ") + std::to_string(now.waiting) + " waiting, " +
-           std::to_string(now.failed) + " failed";
+    return std::to_string(now.read) + (now.read == 1 ? " message, " : " messages, ") + std::to_string(now.waiting) + " waiting, " + std::to_string(now.failed) +
+           " failed" + (now.duplicates == 0 ? "" : ", " + std::to_string(now.duplicates) + (now.duplicates == 1 ? " duplicate" : " duplicates"));
   }
   static std::string failure(const Copied& now) { return now.source_failure.empty() ? "" : " (" + now.source_failure + ")"; }
   const bool terminal_ = ::isatty(STDERR_FILENO) != 0;
@@ -55,8 +55,8 @@ int copy_messages(Settings settings, const CopyOptions& options) {
   }
   progress.end(copied.value());
   if (copied.value().failed == 0) return exit_ok;
-  std::cerr << "what failed is kept: flexiconnect --data-dir " << copy_folder(settings, options.from, options.to)
-            << " shows it on its page, and `flexiconnect dlq` replays it\n";
+  std::cerr << "what failed is kept: start `flexiconnect --data-dir " << copied.value().folder
+            << "` to see it on its page; after `flexiconnect dlq replay --all`, stop that server and run this copy again\n";
   return exit_refused;
 }
 

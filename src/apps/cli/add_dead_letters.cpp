@@ -25,7 +25,7 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, DlqOptions& options, con
   });
   if (which != DlqOptions::What::list) {
     command.add_option("id", options.id, "The message's id");
-    command.add_option("--action", options.action, "log, mail, …: where messages of several have this id");
+    command.add_option("--action", options.action, "Only of this action (log, orders) or destination (orders@erp)");
   }
   if (which == DlqOptions::What::replay || which == DlqOptions::What::discard) command.add_flag("--all", options.all, "All that are there now");
   if (which == DlqOptions::What::discard) command.add_flag("-y,--yes", options.yes, "Don't ask on a terminal");

@@ -76,6 +76,7 @@ CLI::Validator counted_in(std::chrono::milliseconds unit);
 void add_serving(Commands& commands);
 void add_requests(Commands& commands);
 void add_dead_letters(Commands& commands);
+void add_flows(Commands& commands);
 void add_users(Commands& commands);
 void add_transfers(Commands& commands);
 void add_copies(Commands& commands);

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "apps/backup/backup.hpp"
+#include "apps/backup/journal_restore.hpp"
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/progress.hpp"
@@ -40,6 +41,7 @@ std::vector<std::string> held(const Settings& settings, const std::vector<std::s
                 {"mailbox", "caught mails", false},
                 {"sent_mails", "the ledger of sent mails", (there & stores::kSentMails) != 0},
                 {"queue", "the queue and its failed messages", settings.has_rabbitmq()},
+                {"journal", "the journal of sources and destinations", false},
                 {"idempotency", "idempotency keys", false}};
   std::vector<std::string> names;
   for (auto& [part, name, elsewhere] : kParts)
@@ -122,6 +124,7 @@ int restore_data(const Settings& settings, const std::string& file, const std::s
   if (!restored) return refuse_with(restored.error());
   std::cout << "restored from " << file << std::endl;
   for (auto& name : restored.value()) std::cerr << "a file without its database lay in the way and is now " << name << "\n";
+  if (const auto journal = journal_of_backup(file); journal && journal.value()) std::cerr << restore_warnings(*journal.value());
   return exit_ok;
 }
 

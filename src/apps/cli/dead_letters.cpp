@@ -41,7 +41,7 @@ int print_page(const Envelope& page, bool as_json) {
 /// Asked of people only: a script that says --all means it.
 bool confirmed(const DlqOptions& options) {
   if (options.yes || options.what != DlqOptions::What::discard || !::isatty(STDIN_FILENO)) return true;
-  std::cerr << "Discard all failed messages for good? [y/N] " << std::flush;
+  std::cerr << "Discard all failed messages" << (options.action.empty() ? "" : " of " + options.action) << " for good? [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "Y" || answer == "yes";
@@ -61,6 +61,7 @@ int dlq_all(const Target& target, const DlqOptions& options) {
     HttpCall request;
     request.method = replay ? "POST" : "DELETE";
     request.url = std::string("/dlq") + (replay ? "/replay" : "") + "?all=true" + (before.empty() ? "" : "&before=" + percent_encode(before));
+    if (!options.action.empty()) request.url += "&action=" + percent_encode(options.action);
     request.headers.push_back("X-Flexi-Timeout-Ms: " + std::to_string(kSweepTime.count()));
     request.timeout = kSweepTime + std::chrono::seconds(2);
     auto swept = exchange(target, request);

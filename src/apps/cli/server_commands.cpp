@@ -42,7 +42,7 @@ int reload(const Target& target) {
   if (target.json) std::cout << json::serialize(changes.value()) << "\n";
   else
     for (auto& [what, names] : changes.value())
-      for (auto& name : names.as_array()) std::cout << printable(what) << "  " << printable(std::string(name.as_string())) << "\n";
+      for (auto& name : names.as_array()) std::cout << printable(what == "notes" ? "note" : what) << "  " << printable(std::string(name.as_string())) << "\n";
   return exit_ok;
 }
 

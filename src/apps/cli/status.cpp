@@ -9,6 +9,29 @@ namespace json = boost::json;
 
 namespace {
 
+void print_flows(const json::object& system) {
+  const auto reason = [](const json::object& row) { return row.contains("because") ? "  " + printable(text(row, "because")) : ""; };
+  for (auto& entry : list(system, "sources")) {
+    auto& row = entry.as_object();
+    std::cout << "source  " << printable(text(row, "source")) << "  " << text(row, "state") << "  " << text(row, "taken") << " taken for "
+              << printable(text(row, "action")) << reason(row) << "\n";
+    if (row.contains("last_loss")) std::cout << "  lost messages  " << text(row, "last_loss_at") << "  " << printable(text(row, "last_loss")) << "\n";
+  }
+  for (auto& entry : list(system, "destinations")) {
+    auto& row = entry.as_object();
+    std::cout << "destination  " << printable(text(row, "destination")) << "  " << text(row, "state") << "  " << text(row, "delivered") << " delivered of "
+              << printable(text(row, "action")) << reason(row) << "\n";
+    for (auto* count : {"pending", "delayed"})
+      if (row.contains(count) && text(row, count) != "0") std::cout << "  " << text(row, count) << " " << count << "\n";
+  }
+  for (auto& entry : list(system, "quotas")) {
+    auto& row = entry.as_object();
+    if (text(row, "messages") == "0") continue;
+    std::cout << "quota  " << printable(text(row, "action")) << "  " << text(row, "messages") << " of " << text(row, "max_messages") << " messages  "
+              << text(row, "bytes") << " of " << text(row, "max_bytes") << " bytes" << (text(row, "full") == "true" ? "  full" : "") << "\n";
+  }
+}
+
 /// One figure a line; --json has them all.
 void print_status(const json::object& system) {
   std::cout << "FlexiConnect " << text(system, "version") << "  " << text(system, "role") << "  pid " << text(system, "pid") << "  up "
@@ -64,17 +87,7 @@ void print_status(const json::object& system) {
                 << " " << text(store.as_object(), "state");
     std::cout << "\n";
   }
-  for (auto& entry : list(system, "sources")) {
-    auto& source = entry.as_object();
-    std::cout << "source  " << printable(text(source, "source")) << "  " << text(source, "state") << "  " << text(source, "taken") << " taken for "
-              << printable(text(source, "action")) << (source.contains("because") ? "  " + printable(text(source, "because")) : "") << "\n";
-  }
-  for (auto& entry : list(system, "destinations")) {
-    auto& destination = entry.as_object();
-    std::cout << "destination  " << printable(text(destination, "destination")) << "  " << text(destination, "state") << "  " << text(destination, "delivered")
-              << " delivered of " << printable(text(destination, "action"))
-              << (destination.contains("because") ? "  " + printable(text(destination, "because")) : "") << "\n";
-  }
+  print_flows(system);
   for (auto& entry : list(system, "peers"))
     for (auto& row : list(entry.as_object(), "addresses"))
       std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address") << "  " << text(row.as_object(), "state")

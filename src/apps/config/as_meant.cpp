@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/server/endpoints.hpp"
+#include "apps/flows/endpoint_settings.hpp"
 
 namespace flexi::apps {
 

@@ -34,6 +34,7 @@ Difference difference_of(const Settings& before, const Settings& now) {
   Difference found;
   for (auto& [name, action] : now.actions)
     if (!before.actions.contains(name)) found.added.insert(name);
+    else if (before.actions.at(name).guards_signed_hook() != action.guards_signed_hook()) found.changed.insert(name);
   for (auto& [name, action] : before.actions)
     if (!now.actions.contains(name)) found.removed.insert(name);
   const auto old = values_of(before);
@@ -50,13 +51,18 @@ Difference difference_of(const Settings& before, const Settings& now) {
   return found;
 }
 
-std::string to_json(const Difference& difference) {
+std::string to_json(const Difference& difference, const std::vector<std::string>& notes) {
   runtime::JsonWriter json;
   json.begin_object();
   for (auto& [name, all] : {std::pair("added", &difference.added), std::pair("changed", &difference.changed), std::pair("removed", &difference.removed),
                             std::pair("needs_restart", &difference.needs_restart)}) {
     json.key(name).begin_array();
     for (auto& one : *all) json.value(one);
+    json.end_array();
+  }
+  if (!notes.empty()) {
+    json.key("notes").begin_array();
+    for (auto& note : notes) json.value(note);
     json.end_array();
   }
   return json.end_object().take();
@@ -89,7 +95,7 @@ core::awaitable<Result<Reply>> ReloadService::take() {
   auto loaded = load_();
   const auto files = loaded.settings.check_files();
   loaded.problems.insert(loaded.problems.end(), files.begin(), files.end());
-  Result<void> done = core::ok();
+  Result<std::vector<std::string>> done = std::vector<std::string>();
   if (!loaded.problems.empty()) done = refused(loaded.problems);
   const auto difference = difference_of(settings_, loaded.settings);
   const bool actions = !difference.added.empty() || !difference.changed.empty() || !difference.removed.empty();
@@ -99,7 +105,7 @@ core::awaitable<Result<Reply>> ReloadService::take() {
   settings_.actions = std::move(loaded.settings.actions);
   Reply reply;
   reply.message = !actions ? "the actions are as they were" : "the actions are as the settings say";
-  reply.data = to_json(difference);
+  reply.data = to_json(difference, done.value());
   process_.log.info("settings read again", {{"changes", reply.data}});
   co_return reply;
 }

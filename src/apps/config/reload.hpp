@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "apps/server/process.hpp"
 #include "core/handler.hpp"
@@ -14,7 +16,8 @@ namespace flexi::apps {
 class ReloadService final : public core::Handler {
  public:
   using Load = std::function<LoadedSettings()>;
-  using Replace = std::function<core::awaitable<core::Result<void>>(services::broker::CustomActions actions)>;
+  /// @return notes for the operator
+  using Replace = std::function<core::awaitable<core::Result<std::vector<std::string>>>(services::broker::CustomActions actions)>;
   /// @param load null: these settings can't be read again
   ReloadService(const Settings& settings, Load load, Replace replace, core::Handler& system, Process& process)
       : settings_(settings), load_(std::move(load)), replace_(std::move(replace)), system_(system), process_(process) {}

@@ -8,9 +8,9 @@
 #include <set>
 
 #include "apps/config/as_meant.hpp"
+#include "apps/flows/endpoint_settings.hpp"
 #include "apps/server/alerting.hpp"
 #include "apps/server/all_transports.hpp"
-#include "apps/server/endpoints.hpp"
 #include "apps/server/services.hpp"
 #include "runtime/config/service_links.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -392,8 +392,9 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   }
   append(loaded.problems, problems);
   read_as_meant(loaded.settings, Settings::of(role, profile));
+  for (auto& [name, action] : loaded.settings.actions) action.protected_is_set = origins.contains("actions." + name + ".protected");
   append(warnings, doubts);
-  append(warnings, doubt_endpoints(loaded.settings.actions));
+  append(warnings, endpoint_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);
   // Values that could not be read keep their defaults, so the rest can be judged in the same run.
   for (auto& problem : loaded.settings.validate()) {

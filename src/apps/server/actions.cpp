@@ -29,64 +29,79 @@ std::chrono::milliseconds longest_request(const Settings& settings) {
   return longest + std::chrono::seconds(10);
 }
 
-}  // namespace
-
-/// Where a source puts its messages, whatever their action leads to by now.
-class Actions::SourceEntrance final : public core::Handler {
- public:
-  SourceEntrance(const Actions& actions, std::string action) : actions_(actions), action_(std::move(action)) {}
-  core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
-    auto* queue = actions_.queue_of(action_);
-    if (!queue) co_return core::unavailable("nothing takes messages of " + action_ + " any more");
-    co_return co_await queue->handle(std::move(request), std::move(context));
+queues::embedded::EmbeddedQueue::Status gauges_of(const pipeline::Status& status) {
+  queues::embedded::EmbeddedQueue::Status sum;
+  for (const auto& destination : status.destinations) {
+    sum.depth += destination.counts.pending + destination.counts.delayed;
+    sum.dead_letters += destination.counts.dead;
+    const auto age = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now() - destination.oldest);
+    if (destination.oldest != core::Timestamp{}) sum.oldest_age = std::max(sum.oldest_age, std::optional(age));
   }
+  return sum;
+}
 
- private:
-  const Actions& actions_;
-  const std::string action_;
-};
+}  // namespace
 
 Actions::Actions(Process& process) : process_(process), scope_(process.shards.executor(0), "actions", process.log), tick_(process.shards.executor(0)) {}
 
 Actions::~Actions() = default;
 
-Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage, bool broker) {
+Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage) {
   connect_ = std::move(connect);
   queueing_ = &queueing;
   circuit_ = settings.broker.circuit;
   longest_request_ = longest_request(settings);
-  grace_ = settings.stop_grace;
+  embedded_queue_ = storage.queue.get();
   FLEXI_TRY(set_, make(settings.actions, nullptr));
   now_ = set_.get();
-  if (!broker) return core::ok();
-  auto entrance_of = [this](const std::string& action) -> core::Handler* {
-    if (!queueing_->way()) return nullptr;
-    auto& entrance = entrances_[action];
-    if (!entrance) entrance = std::make_unique<SourceEntrance>(*this, action);
-    return entrance.get();
-  };
-  auto direct_of = [this](const std::string& action) { return queueing_->direct(now().deliveries->only_destination_of(action)); };
-  return sources_.open("flexiconnect", settings.actions, {std::move(entrance_of), std::move(direct_of)}, storage,
-                       {process_.metrics, process_.readiness, process_.log, process_.shards});
+  return storage.journal ? open_flows(settings, *storage.journal) : core::ok();
+}
+
+Result<void> Actions::open_flows(const Settings& settings, core::Journal& journal) {
+  FlowSpecs::Ports ports{"flexiconnect", connect_.destination, [this](const std::string& action) { return service_of(action); }};
+  if (queueing_->rabbitmq()) ports.queue = [this](const std::string& label) { return queueing_->destination(label, process_.shards.executor(0)); };
+  FLEXI_TRY(flows_, Flows::open(journal, settings, std::move(ports), process_));
+
+  const std::vector<std::reference_wrapper<core::DeadLetters>> places{*queueing_->dead_letters(), flow_service_.emplace(flows_->pipeline())};
+  if (embedded_queue_) {
+    letters_.emplace(places, services::listener::JoinedDeadLetters::Order::newest_first);
+    embedded_queue_->include_in_gauges([this] { return gauges_of(flows_->pipeline().status()); });
+  } else {
+    letters_.emplace(places);
+  }
+  FLEXI_TRY(auto specs, flows_->specs_of(settings.actions));
+  FLEXI_TRY(flows_->pipeline().configure(std::move(specs)));
+  return core::ok();
+}
+
+void Actions::start() {
+  if (flows_) flows_->pipeline().start_sources();
+}
+
+pipeline::Status Actions::status() const {
+  auto status = flows_ ? flows_->pipeline().status() : pipeline::Status();
+  now().deliveries->describe(status.destinations);
+  return status;
 }
 
 Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const Set* before) {
   auto set = std::make_unique<Set>();
   set->options = std::move(options);
   FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service, circuit_, process_.metrics));
-  const auto queue = queueing_->way();
-  auto each = [queueing = queueing_](core::Request request, std::vector<std::string> actions, core::CallContext context) {
-    return queueing->publish_each(std::move(request), std::move(actions), std::move(context));
-  };
-  const drivers::wire::Process process{process_.metrics, process_.readiness, process_.log, process_.shards};
-  FLEXI_TRY(set->deliveries, Deliveries::open(set->options, connect_.destination, process, queue ? &queue->handler.get() : nullptr, each,
+  FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, process_, *queueing_,
                                               before ? before->deliveries.get() : nullptr));
   return set;
 }
 
 std::vector<services::broker::BrokerAction> Actions::broker_actions() const {
   auto actions = now().services->broker_actions(queueing_->way());
-  for (auto& action : now().deliveries->broker_actions()) actions.push_back(std::move(action));
+  for (const auto& [name, options] : now().options) {
+    if (options.to.empty()) continue;
+    auto* publisher = now().deliveries->publisher_of(name);
+    auto route = options.route;
+    route.ack = "accepted";  // a destination may be down, so a caller waits for it only on request
+    actions.push_back({.name = name, .ways = {{core::Via::amqp, publisher ? *publisher : *flows_}}, .options = std::move(route)});
+  }
   return actions;
 }
 
@@ -95,30 +110,38 @@ core::Handler* Actions::service_of(std::string_view action) const {
   return service ? service : now().deliveries->destination_of(action);
 }
 
-core::Handler* Actions::queue_of(std::string_view action) const {
-  if (!now().options.contains(std::string(action))) return nullptr;
-  auto* entrance = now().deliveries->queue_of(action);
-  const auto queue = queueing_->way();
-  return entrance || !queue ? entrance : &queue->handler.get();
-}
-
 bool Actions::is_protected(const std::string& action) const {
   const auto& options = now().options;
   const auto found = options.find(action);
   return found != options.end() && found->second.is_protected;
 }
 
-core::awaitable<Result<void>> Actions::replace(CustomActions options, Route route) {
+bool Actions::guards_signed_hook(const std::string& action) const {
+  const auto& options = now().options;
+  const auto found = options.find(action);
+  return found != options.end() && found->second.guards_signed_hook();
+}
+
+core::awaitable<Result<std::vector<std::string>>> Actions::replace(CustomActions options, Route route) {
   if (const auto missing = queueing_->missing_queue(options); !missing.empty())
     co_return core::invalid_argument("actions." + missing + ": its queues in RabbitMQ are made at the start: restart the broker and the listener");
   FLEXI_CO_TRY(auto next, make(options, set_.get()));
+  Result<std::vector<std::string>> notes = std::vector<std::string>();
+  if (flows_) {
+    if (auto specs = flows_->specs_of(options)) notes = co_await flows_->configure(std::move(specs).value());
+    else notes = specs.error();
+  }
+  if (!notes) {
+    co_await next->stop(StopTime(std::chrono::seconds(1)));
+    co_return notes;
+  }
   auto before = std::exchange(set_, std::move(next));
   now_.store(set_.get(), std::memory_order_release);
   queueing_->try_again_as(options);
   auto routes = route ? route(broker_actions()) : nullptr;
   retired_.push_back({std::move(before), std::move(routes), std::chrono::steady_clock::now() + longest_request_});
   if (retired_.size() == 1) scope_.spawn(end_retired());
-  co_return co_await sources_.change(std::move(options), {.grace = grace_});
+  co_return notes;
 }
 
 /// Ends the clients that no later set has, once nobody can be using them.
@@ -133,19 +156,29 @@ core::awaitable<void> Actions::end_retired() {
     auto oldest = std::move(retired_.front());
     retired_.erase(retired_.begin());
     oldest.routes.reset();
-    const StopTime time(std::chrono::seconds(1));
-    co_await oldest.set->services->stop(time);
-    co_await oldest.set->deliveries->stop(time);
+    co_await oldest.set->stop(StopTime(std::chrono::seconds(1)));
   }
+}
+
+core::awaitable<void> Actions::Set::stop(StopTime time) {
+  co_await services->stop(time);
+  co_await deliveries->stop(time);
+}
+
+core::awaitable<void> Actions::stop_sources() {
+  if (flows_) co_await flows_->stop_sources();
+}
+
+core::awaitable<void> Actions::stop_flows(const StopTime& time) {
+  if (embedded_queue_) embedded_queue_->include_in_gauges({});
+  if (flows_) co_await flows_->stop(time.left());
 }
 
 core::awaitable<void> Actions::stop(const StopTime& time) {
   stopping_ = true;
   tick_.cancel();
   co_await scope_.join();
-  if (!set_) co_return;
-  co_await set_->services->stop(time);
-  co_await set_->deliveries->stop(time);
+  if (set_) co_await set_->stop(time);
 }
 
 }  // namespace flexi::apps

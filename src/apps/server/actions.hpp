@@ -8,11 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "apps/flows/flow_service.hpp"
+#include "apps/flows/flows.hpp"
 #include "apps/server/custom_actions.hpp"
 #include "apps/server/deliveries.hpp"
 #include "apps/server/process.hpp"
 #include "apps/server/queueing.hpp"
-#include "apps/server/sources.hpp"
 #include "runtime/async/task_scope.hpp"
 
 namespace flexi::apps {
@@ -29,27 +30,34 @@ class Actions {
     ConnectForeign service;
     ConnectDestination destination;
   };
-  /// @param broker  whether callers and sources bring messages here; else they are only delivered
-  core::Result<void> open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage, bool broker);
+  /// Callers and sources bring messages only to a process whose storage has a journal; others only deliver them.
+  core::Result<void> open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage);
   /// Reads the sources.
-  void start() { sources_.start(); }
+  void start();
+  /// Requires a journal.
+  FlowService& flow_service() { return *flow_service_; }
+  /// Those of the queue and of the journal; null: there is neither.
+  core::DeadLetters* dead_letters() { return letters_ ? &*letters_ : queueing_->dead_letters(); }
 
   std::vector<services::broker::BrokerAction> broker_actions() const;
   /// Where the listener takes a message; null: it is of none of these.
   core::Handler* service_of(std::string_view action) const;
   bool is_protected(const std::string& action) const;
+  bool guards_signed_hook(const std::string& action) const;
   const services::broker::CustomActions& options() const { return now().options; }
 
   /// Gives the broker its routes, and gets those before them.
   using Route = std::function<std::shared_ptr<void>(std::vector<services::broker::BrokerAction>)>;
   /// @param options validated
   /// @param route   null: there is no broker here
-  /// @return what can't be without a restart; then nothing has changed
-  core::awaitable<core::Result<void>> replace(services::broker::CustomActions options, Route route);
+  /// @return notes for the operator; an Error for what can't be without a restart; then nothing has changed
+  core::awaitable<core::Result<std::vector<std::string>>> replace(services::broker::CustomActions options, Route route);
 
-  std::vector<Sources::Status> sources() const { return sources_.status(); }
-  std::vector<Deliveries::Status> destinations() const { return now().deliveries->status(); }
-  core::awaitable<void> stop_sources(core::StopOptions options) { return sources_.stop(options); }
+  pipeline::Status status() const;
+
+  core::awaitable<void> stop_sources();
+  /// Before the queue, to which flows may publish.
+  core::awaitable<void> stop_flows(const StopTime& time);
   core::awaitable<void> stop(const StopTime& time);
 
  private:
@@ -57,17 +65,17 @@ class Actions {
     services::broker::CustomActions options;
     std::unique_ptr<CustomServices> services;
     std::unique_ptr<Deliveries> deliveries;
+    core::awaitable<void> stop(StopTime time);
   };
   struct Retired {
     std::unique_ptr<Set> set;
     std::shared_ptr<void> routes;
     std::chrono::steady_clock::time_point until;
   };
-  class SourceEntrance;
 
   const Set& now() const { return *now_.load(std::memory_order_acquire); }
   core::Result<std::unique_ptr<Set>> make(services::broker::CustomActions options, const Set* before);
-  core::Handler* queue_of(std::string_view action) const;
+  core::Result<void> open_flows(const Settings& settings, core::Journal& journal);
   core::awaitable<void> end_retired();
 
   Process& process_;
@@ -75,12 +83,13 @@ class Actions {
   Queueing* queueing_ = nullptr;
   runtime::policies::CircuitOptions circuit_{};
   std::chrono::milliseconds longest_request_{0};
-  std::chrono::milliseconds grace_{0};
+  queues::embedded::EmbeddedQueue* embedded_queue_ = nullptr;
   std::atomic<const Set*> now_{nullptr};
   std::unique_ptr<Set> set_;
   std::vector<Retired> retired_;
-  std::map<std::string, std::unique_ptr<SourceEntrance>> entrances_;
-  Sources sources_;
+  std::unique_ptr<Flows> flows_;
+  std::optional<FlowService> flow_service_;
+  std::optional<services::listener::JoinedDeadLetters> letters_;
   runtime::TaskScope scope_;
   boost::asio::steady_timer tick_;
   bool stopping_ = false;

@@ -60,7 +60,7 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
       continue;
     }
     const drivers::wire::Process process{process_.metrics, process_.readiness, process_.log, process_.shards};
-    auto client = open_destination(url, connect, process);
+    auto client = open_destination(url, "alerts", connect, process, {.wait_for_outages = false});
     if (!client) return core::invalid_argument("alerts.to: " + client.error().message, client.error().detail);
     const auto form = alerts::form_of(settings_.alerts.form, url);
     auto write = [this, form](const alerts::Alert& alert) { return request_of(alert, "alerts", core::Json{alerts::payload_of(alert, host_, form)}); };

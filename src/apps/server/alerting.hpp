@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "apps/server/endpoints.hpp"
+#include "apps/flows/endpoints.hpp"
 #include "apps/server/process.hpp"
 #include "apps/server/queueing.hpp"
 #include "apps/server/stop_time.hpp"

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "apps/server/endpoints.hpp"
+#include "apps/flows/endpoints.hpp"
 
 namespace flexi::apps {
 

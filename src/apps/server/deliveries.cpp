@@ -1,182 +1,124 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/deliveries.hpp"
 
-#include <atomic>
+#include <algorithm>
 #include <chrono>
 #include <mutex>
 
-#include "drivers/endpoint/endpoint.hpp"
 #include "runtime/policies/fallback.hpp"
 
 namespace flexi::apps {
 
 using core::Reply;
 using core::Result;
-using Clock = std::chrono::steady_clock;
 
-namespace {
-/// Its messages are tried again within this time. If there are none any more, nobody knows whether it is back.
-constexpr std::chrono::hours kFailureHolds{1};
-}  // namespace
-
-/// The queue, as callers and sources see it: one message in, one for each destination.
-class Deliveries::Entrance final : public core::Handler {
+class Deliveries::Publisher final : public core::Handler {
  public:
-  Entrance(core::Handler& queue, PublishEach each, std::vector<std::string> names) : queue_(queue), each_(std::move(each)), names_(std::move(names)) {}
+  Publisher(Queueing& queueing, std::vector<std::string> labels) : queueing_(queueing), labels_(std::move(labels)) {}
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
-    if (names_.size() == 1) {
-      request.action = names_.front();
-      return queue_.handle(std::move(request), std::move(context));
-    }
-    if (request.ack == core::Ack::stored)
+    if (request.ack == core::Ack::stored && labels_.size() > 1)
       return runtime::policies::refuse(core::invalid_argument("ack \"stored\" is not possible for " + request.action +
                                                               ": it has several destinations, use accepted"));
-    return each_(std::move(request), names_, std::move(context));
+    return queueing_.publish_each(std::move(request), labels_, std::move(context));
   }
 
  private:
-  core::Handler& queue_;
-  const PublishEach each_;
-  const std::vector<std::string> names_;
+  Queueing& queueing_;
+  const std::vector<std::string> labels_;
 };
 
-/// A destination, which remembers how it went. Any thread.
+/// Records the results of a destination's client.
 class Deliveries::Watched final : public core::Client {
  public:
-  struct State {
-    std::atomic<std::uint64_t> delivered{0};
-    std::mutex mutex;
-    std::string failure;
-    Clock::time_point failed_at{};
-  };
-  Watched(std::unique_ptr<core::Client> client, std::shared_ptr<State> state) : client_(std::move(client)), state_(std::move(state)) {}
+  explicit Watched(std::unique_ptr<core::Client> client) : client_(std::move(client)) {}
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
     auto result = co_await client_->handle(std::move(request), std::move(context));
-    if (result) ++state_->delivered;
-    // One that says what is wrong with a message takes others.
-    const bool away = !result && result.error().kind == core::ErrorKind::unavailable;
-    if (std::lock_guard lock(state_->mutex); away || !state_->failure.empty()) {
-      state_->failure = away ? result.error().message : "";
-      state_->failed_at = Clock::now();
-    }
+    std::lock_guard lock(mutex_);
+    delivered_ += result.has_value();
+    failure_ = !result && result.error().kind == core::ErrorKind::unavailable ? result.error().message : "";
+    if (!failure_.empty()) failed_at_ = std::chrono::steady_clock::now();
     co_return result;
   }
   core::awaitable<void> stop(core::StopOptions options) override { return client_->stop(options); }
 
+  void describe(pipeline::DestinationStatus& row) const {
+    // Waiting messages are retried within this time. Without any, an old failure says nothing about the present.
+    constexpr std::chrono::hours kFailureHolds{1};
+    std::lock_guard lock(mutex_);
+    row.delivered = delivered_;
+    if (!failure_.empty() && std::chrono::steady_clock::now() < failed_at_ + kFailureHolds) row.failure = failure_;
+  }
+
  private:
   const std::unique_ptr<core::Client> client_;
-  const std::shared_ptr<State> state_;
+  mutable std::mutex mutex_;
+  std::uint64_t delivered_ = 0;
+  std::string failure_;
+  std::chrono::steady_clock::time_point failed_at_{};
 };
 
 struct Deliveries::Destination {
-  std::string name, written;  ///< `written`: all of the settings that it is made of
-  std::string shown{};        ///< Endpoint::name
-  std::shared_ptr<Watched::State> state{};
+  std::string action;
+  core::EndpointIdentity identity;
+  std::string settings;  ///< all that its client depends on
   std::shared_ptr<core::Client> client{};
-  bool takes_many = false;  ///< at once: no service
+  const Watched* watched = nullptr;  ///< inside `client`
 };
 
-struct Deliveries::Action {
-  std::string name;
-  services::broker::RouteOptions route;
-  std::vector<Destination> destinations;
-  std::unique_ptr<Entrance> entrance;  ///< null: nothing publishes here
-};
-
+Deliveries::Deliveries() = default;
 Deliveries::~Deliveries() = default;
 
-std::vector<std::string> Deliveries::names_of(const services::broker::CustomActions& actions) {
-  std::vector<std::string> names;
-  for (auto& [name, action] : actions)
-    for (auto& url : action.to) names.push_back(delivery_name(name, url));
-  return names;
-}
-
-Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
-                                                     const drivers::wire::Process& process, core::Handler* queue, PublishEach each, const Deliveries* before) {
+Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect, Process& process,
+                                                     Queueing& queueing, const Deliveries* before) {
   std::unique_ptr<Deliveries> all(new Deliveries);
-  for (auto& [name, options] : actions) {
-    if (options.to.empty()) continue;
-    auto& action = *all->actions_.emplace_back(std::make_unique<Action>());
-    action.name = name;
-    action.route = options.route;
-    std::vector<std::string> names;
-    const auto connect_it = [&connect, &options = options](const std::string& endpoint) { return connect(endpoint, options); };
-    for (auto& url : options.to) {
-      names.push_back(delivery_name(name, url));
-      const auto written = url + "\n" + options.when + "\n" + options.shape + "\n" + options.secret_file + "\n" + (options.public_only ? "public" : "");
-      if (const auto* standing = before ? before->find(names.back(), written) : nullptr) {
-        action.destinations.push_back(*standing);
-        continue;
-      }
-      auto client = open_destination(url, connect_it, process);
+  for (const auto& [name, options] : actions) {
+    const auto connect_service = [&connect, &options = options](const std::string& endpoint) { return connect(endpoint, options); };
+    std::vector<std::string> labels;
+    for (const auto& identity : identities_of(name, options.to)) {
+      const auto& url = options.to[labels.size()].url;
+      labels.push_back(identity.label);
+      const auto settings = url + "\n" + options.when + "\n" + options.shape + "\n" + options.secret_file + (options.public_only ? "\npublic" : "");
+      auto& destination = all->destinations_.emplace_back(Destination{name, identity, settings});
+      for (const auto& former : before ? std::span(before->destinations_) : std::span<const Destination>())
+        if (former.identity == identity && former.settings == settings) destination = former;
+      if (destination.client) continue;
+
+      auto client = open_destination(url, name, connect_service, {process.metrics, process.readiness, process.log, process.shards});
       if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
-      auto state = std::make_shared<Watched::State>();
-      auto watched = std::make_unique<Watched>(std::move(client).value(), state);
-      FLEXI_TRY(auto behind, shaped(std::move(watched), name, options, process.metrics));
-      const auto endpoint = drivers::Endpoint::parse(url).value();
-      action.destinations.push_back({names.back(), written, endpoint.name, std::move(state), std::move(behind), is_foreign(endpoint)});
+      auto watched = std::make_unique<Watched>(std::move(client).value());
+      destination.watched = watched.get();
+      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options, process.metrics));
     }
-    if (queue) action.entrance = std::make_unique<Entrance>(*queue, each, std::move(names));
+    if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }
   return all;
 }
 
-std::vector<services::broker::BrokerAction> Deliveries::broker_actions() const {
-  std::vector<services::broker::BrokerAction> actions;
-  for (auto& action : actions_) {
-    if (!action->entrance) continue;
-    auto route = action->route;
-    route.ack = "accepted";  // a destination may be down: who wants to wait for it says so
-    actions.push_back({.name = action->name, .ways = {{core::Via::amqp, *action->entrance}}, .options = std::move(route)});
+core::Handler* Deliveries::publisher_of(std::string_view action) const {
+  const auto found = publishers_.find(action);
+  return found == publishers_.end() ? nullptr : found->second.get();
+}
+
+core::Handler* Deliveries::destination_of(std::string_view label) const {
+  for (const auto& destination : destinations_)
+    if (destination.identity.label == label) return destination.client.get();
+  return nullptr;
+}
+
+void Deliveries::describe(std::vector<pipeline::DestinationStatus>& rows) const {
+  for (const auto& destination : destinations_) {
+    const auto& identity = destination.identity;
+    auto row = std::find_if(rows.begin(), rows.end(), [&identity](auto& known) { return known.label == identity.label && !known.parked; });
+    if (row == rows.end()) row = rows.insert(row, {destination.action, identity.display, identity.label});
+    destination.watched->describe(*row);
   }
-  return actions;
-}
-
-core::Handler* Deliveries::queue_of(std::string_view name) const {
-  for (auto& action : actions_)
-    if (action->name == name) return action->entrance.get();
-  return nullptr;
-}
-
-std::optional<Deliveries::Only> Deliveries::only_destination_of(std::string_view name) const {
-  for (auto& action : actions_)
-    if (action->name == name && action->destinations.size() == 1 && action->destinations.front().takes_many)
-      return Only{action->destinations.front().name, *action->destinations.front().client};
-  return std::nullopt;
-}
-
-core::Handler* Deliveries::destination_of(std::string_view name) const {
-  for (auto& action : actions_)
-    for (auto& destination : action->destinations)
-      if (destination.name == name) return destination.client.get();
-  return nullptr;
-}
-
-const Deliveries::Destination* Deliveries::find(std::string_view name, std::string_view written) const {
-  for (auto& action : actions_)
-    for (auto& destination : action->destinations)
-      if (destination.name == name && destination.written == written) return &destination;
-  return nullptr;
-}
-
-std::vector<Deliveries::Status> Deliveries::status() const {
-  std::vector<Status> all;
-  for (auto& action : actions_)
-    for (auto& destination : action->destinations) {
-      auto& state = *destination.state;
-      std::lock_guard lock(state.mutex);
-      all.push_back({action->name, destination.shown, state.delivered, Clock::now() < state.failed_at + kFailureHolds ? state.failure : ""});
-    }
-  return all;
 }
 
 core::awaitable<void> Deliveries::stop(const StopTime& time) {
-  for (auto& action : actions_)
-    for (auto& destination : action->destinations)
-      if (destination.client.use_count() == 1) co_await destination.client->stop(time.left());
+  for (const auto& destination : destinations_)
+    if (destination.client.use_count() == 1) co_await destination.client->stop(time.left());
 }
 
 }  // namespace flexi::apps

@@ -2,68 +2,44 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "apps/server/endpoints.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "apps/flows/flow_specs.hpp"
+#include "apps/server/queueing.hpp"
 #include "apps/server/stop_time.hpp"
-#include "services/broker/make_broker.hpp"
+#include "pipeline/status.hpp"
 
 namespace flexi::apps {
 
-/// Puts a message into the queue once for each of `actions`: all of them are accepted, or none is.
-using PublishEach =
-    std::function<core::awaitable<core::Result<core::Reply>>(core::Request request, std::vector<std::string> actions, core::CallContext context)>;
-
-/// Makes the client of a service that is an entry of an action's `to`: AllTransports::connect_destination.
-using ConnectDestination =
-    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::CustomActionOptions& action)>;
-
-/// The destinations of actions with `to`. In the queue each has messages of its own, with its own attempts and dead letters: one that is
-/// down holds up no other.
-/// Lifetime/threads: any thread; outlives the broker, the listener and the sources that it is given to; stop() before it is destroyed
+/// Actions with `to` where RabbitMQ is their buffer: each destination has a queue, which the broker fills and a listener empties.
+/// Lifetime/threads: any thread; outlives the broker and the listener that use it; stop() before it is destroyed
 class Deliveries {
  public:
-  /// What those messages are called, for all actions: the queues that RabbitMQ needs.
-  static std::vector<std::string> names_of(const services::broker::CustomActions& actions);
-  /// @param queue    where a caller's message goes that waits to be stored
-  /// @param each     null: this process publishes nothing
-  /// @param before   gives the clients of destinations that stand there as now: each has one writer
-  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
-                                                        const drivers::wire::Process& process, core::Handler* queue, PublishEach each,
-                                                        const Deliveries* before = nullptr);
+  /// @param before shares the clients of unchanged destinations, so that each has one writer
+  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions, const ConnectDestination& connect, Process& process,
+                                                        Queueing& queueing, const Deliveries* before);
   ~Deliveries();
 
-  std::vector<services::broker::BrokerAction> broker_actions() const;
-  /// Takes an action's messages; null: it has no `to`, or nothing publishes here.
-  core::Handler* queue_of(std::string_view action) const;
-  /// The destination of an action that has no other, and whose messages may come many at once; null: there is none.
-  struct Only {
-    std::string name;  ///< of its messages in the queue
-    core::Handler& destination;
-  };
-  std::optional<Only> only_destination_of(std::string_view action) const;
-  /// Where the listener takes a message; null: it is for none of these.
-  core::Handler* destination_of(std::string_view name) const;
-  struct Status {
-    std::string action, destination;
-    std::uint64_t delivered = 0;
-    std::string failure{};  ///< why it takes nothing; empty: it does, as far as is known
-  };
-  /// Of each destination, since it stands there.
-  std::vector<Status> status() const;
-  /// Ends the clients that no other has.
+  /// Takes callers' messages. Null: it is not one of these actions.
+  core::Handler* publisher_of(std::string_view action) const;
+  /// Takes the listener's messages. Null: it is not one of these destinations.
+  core::Handler* destination_of(std::string_view label) const;
+  /// Adds these destinations, or completes the rows that they have.
+  void describe(std::vector<pipeline::DestinationStatus>& rows) const;
+
+  /// Stops the clients that no later set shares.
   core::awaitable<void> stop(const StopTime& time);
 
  private:
-  class Entrance;
+  class Publisher;
   class Watched;
-  struct Action;
-  Deliveries() = default;
   struct Destination;
-  const Destination* find(std::string_view name, std::string_view written) const;
-  std::vector<std::unique_ptr<Action>> actions_;
+  Deliveries();
+
+  std::map<std::string, std::unique_ptr<Publisher>, std::less<>> publishers_;
+  std::vector<Destination> destinations_;
 };
 
 }  // namespace flexi::apps

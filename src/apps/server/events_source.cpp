@@ -15,38 +15,40 @@ using core::Result;
 
 namespace {
 
-constexpr std::chrono::seconds kLookEvery(2), kSettleEvents(10);
+constexpr std::chrono::seconds kEventsPollInterval(2);
 
 struct Options {
   std::string token_file{};
   void describe(runtime::OptionVisitor& v) { v.field("token_file", token_file, "File with the server's administrator's token"); }
 };
 
-class EventsSource final : public connectors::Source {
+class EventsSource final : public core::Source {
  public:
   explicit EventsSource(cli::Target target) : target_(std::move(target)) {}
 
-  Result<void> run(connectors::Intake& intake) override {
-    auto known = intake.position();
-    // What was before anybody asked is no news.
+  Result<void> run(core::Intake& intake) override {
+    auto known = intake.checkpoint();
+    // The first run skips earlier alerts.
     if (known.empty()) known = core::to_rfc3339(std::chrono::system_clock::now());
     do {
       cli::HttpCall question;
       question.url = "/system/alerts";
       FLEXI_TRY(auto answer, cli::exchange(target_, question));
       if (answer.failed()) return core::unavailable(target_.url + ": " + answer.message());
-      intake.connected();
+      intake.report_connected();
       auto* all = answer.body.if_contains("data");
       for (auto& element : all && all->is_array() ? all->as_array() : boost::json::array()) {
         const auto at = cli::text(element.as_object(), "at");
         if (at <= known) continue;
         known = at;
-        if (!intake.give({.content = {.bytes = boost::json::serialize(element)}, .place = at, .position = at})) return core::ok();
+        intake.add({.value = boost::json::serialize(element)}, {.dedup_key = at});
+        if (!intake.push(at)) return core::ok();
       }
-    } while (intake.wait(kLookEvery));
-    intake.settle(kSettleEvents);
+    } while (intake.sleep(kEventsPollInterval));
     return core::ok();
   }
+
+  bool redelivers() const override { return false; }
 
  private:
   const cli::Target target_;
@@ -54,7 +56,7 @@ class EventsSource final : public connectors::Source {
 
 }  // namespace
 
-Result<std::unique_ptr<connectors::Source>> make_events_source(const drivers::Endpoint& from) {
+Result<std::unique_ptr<core::Source>> make_events_source(const drivers::Endpoint& from) {
   Options options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (!from.path.empty() || from.hosts.size() > 1) return from.wrong("write events: for the server on this machine, or events://host:port");
@@ -62,7 +64,7 @@ Result<std::unique_ptr<connectors::Source>> make_events_source(const drivers::En
   cli::Target target;
   target.url = !from.hosts.empty() ? "http://" + from.hosts_or("", 8080).front() : url && *url ? url : Settings().local_url();
   target.token_file = options.token_file;
-  return std::unique_ptr<connectors::Source>(std::make_unique<EventsSource>(std::move(target)));
+  return std::unique_ptr<core::Source>(std::make_unique<EventsSource>(std::move(target)));
 }
 
 }  // namespace flexi::apps

@@ -5,7 +5,7 @@ namespace flexi::apps {
 
 using services::broker::ReceiptService;
 
-void Messages::open(Storage& storage, Process& process, Ways& ways, Queueing& queueing) {
+void Messages::open(Storage& storage, Process& process, Ways& ways, Queueing& queueing, FlowService& flows) {
   std::vector<ReceiptService::Source> receipts;
   // Publishers first, stores last (LedgerService says why). The book of a process that stores nothing holds what it published.
   std::vector<std::reference_wrapper<core::LedgerSource>> ledger;
@@ -13,6 +13,7 @@ void Messages::open(Storage& storage, Process& process, Ways& ways, Queueing& qu
   const bool stores = storage.logs || storage.mailbox || storage.sent_mails;
   if (!stores) ledger.insert(ledger.end(), books.begin(), books.end());
   if (storage.queue) ledger.emplace_back(*storage.queue);
+  ledger.emplace_back(flows);
   if (queueing.spool()) ledger.emplace_back(*queueing.spool());
   published_ = queueing.published();
   if (published_) ledger.emplace_back(*published_);
@@ -33,6 +34,7 @@ void Messages::open(Storage& storage, Process& process, Ways& ways, Queueing& qu
     ledger.emplace_back(*remote_.back());
   }
   if (stores) ledger.insert(ledger.end(), books.begin(), books.end());
+  receipts.push_back({"queue", flows});
   for (auto* source : queueing.receipts()) receipts.push_back({"queue", *source});
   if (published_) {
     receipts.push_back({"rabbitmq", *published_});

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "apps/flows/flow_service.hpp"
 #include "apps/server/queueing.hpp"
 #include "apps/server/ways.hpp"
 #include "services/broker/ledger_service.hpp"
@@ -18,7 +19,7 @@ namespace flexi::apps {
 /// Lifetime/threads: made before the broker, outlives it; stop() before it is destroyed
 class Messages {
  public:
-  void open(Storage& storage, Process& process, Ways& ways, Queueing& queueing);
+  void open(Storage& storage, Process& process, Ways& ways, Queueing& queueing, FlowService& flows);
   core::Handler& receipts() { return *receipts_; }
   core::Handler& ledger() { return *ledger_; }
   void start(Process& process);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/flows/endpoints.hpp"
+#include "apps/flows/queue_destination.hpp"
 #include "apps/server/services.hpp"
 
 namespace flexi::apps {
@@ -49,6 +51,27 @@ services::broker::PublishedOptions published_options(const drivers::amqp::AmqpOp
   return {.actions = std::move(actions), .hold = hold, .prefetch = amqp.prefetch, .letters = static_cast<unsigned>(amqp.browse_messages)};
 }
 
+/// The labels of the destinations that are connectors rather than webhooks or services.
+std::vector<std::string> ordered_labels(const services::broker::CustomActions& actions) {
+  std::vector<std::string> ordered;
+  const auto labels = delivery_labels(actions);
+  auto label = labels.begin();
+  for (auto& [name, action] : actions)
+    for (auto& to : action.to) {
+      if (const auto endpoint = drivers::Endpoint::parse(to.url); endpoint && connector_of(endpoint.value())) ordered.push_back(*label);
+      ++label;
+    }
+  return ordered;
+}
+
+/// The names under which messages of custom actions are queued.
+std::vector<std::string> queued_names(const services::broker::CustomActions& actions) {
+  auto names = delivery_labels(actions);
+  for (auto& [name, action] : actions)
+    if (!action.url.empty()) names.push_back(name);
+  return names;
+}
+
 }  // namespace
 
 Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, Storage& storage, Process& process, std::string admin_token,
@@ -72,8 +95,9 @@ Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, St
     if (auto& retry = action.retry; retry.attempts > 0 || retry.first.count() > 0 || retry.longest.count() > 0) options.retries[name] = {retry.attempts, retry.first, retry.longest};
     if (action.has_own_consumer()) options.consumed_elsewhere.push_back(name);
   }
-  for (auto& name : Deliveries::names_of(settings.actions)) options.actions.push_back(std::move(name));
+  for (auto& name : delivery_labels(settings.actions)) options.actions.push_back(std::move(name));
   queues_ = options.actions;
+  ordered_ = options.ordered = ordered_labels(settings.actions);
   FLEXI_TRY(rabbitmq_, queues::rabbitmq::make_transport(std::move(options), {process.metrics, process.readiness, process.log, process.shards, std::move(admin_token)}));
   letters_ = rabbitmq_.get();
   if (!role.broker) return core::ok();
@@ -103,11 +127,6 @@ std::optional<services::broker::BrokerWay> Queueing::way() {
 }
 
 core::awaitable<Result<core::Reply>> Queueing::publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context) {
-  if (storage_->queue) {
-    auto reply = co_await storage_->queue->publish_each(std::move(request), std::move(actions), std::move(context));
-    if (reply) reply.value().way = "amqp;queue=embedded";
-    co_return reply;
-  }
   Result<core::Reply> reply = core::unavailable("there is no queue here");
   const auto queue = way();
   for (auto& action : actions) {
@@ -120,21 +139,23 @@ core::awaitable<Result<core::Reply>> Queueing::publish_each(core::Request reques
   co_return reply;
 }
 
-std::unique_ptr<connectors::DirectDelivery> Queueing::direct(const std::optional<Deliveries::Only>& to) const {
-  return storage_->queue && to ? storage_->queue->direct(to->name, to->destination) : nullptr;
+std::unique_ptr<core::Destination> Queueing::destination(std::string label, boost::asio::any_io_executor executor) {
+  if (spool_) return make_queue_destination(spool_->straight(), std::move(label), std::move(executor), &spool_->waiting());
+  return publisher_ ? make_queue_destination(*publisher_, std::move(label), std::move(executor)) : nullptr;
 }
 
 std::string Queueing::missing_queue(const services::broker::CustomActions& actions) const {
   if (!rabbitmq_) return {};
-  auto names = Deliveries::names_of(actions);
-  for (auto& [name, action] : actions)
-    if (!action.url.empty()) names.push_back(name);
-  for (auto& name : names)
-    if (std::find(queues_.begin(), queues_.end(), name) == queues_.end()) return name.substr(0, name.find('@'));
+  const auto ordered = ordered_labels(actions);
+  for (auto& name : queued_names(actions))
+    if (std::ranges::count(queues_, name) == 0 || std::ranges::count(ordered, name) != std::ranges::count(ordered_, name)) return name.substr(0, name.find('@'));
   return {};
 }
 
 void Queueing::try_again_as(const services::broker::CustomActions& actions) {
+  auto names = queued_names(actions);
+  for (auto& name : added_actions()) names.push_back(name);
+  configured_.replace(std::set<std::string>(names.begin(), names.end()));
   if (storage_->queue) storage_->queue->try_again_as(attempts_of(actions, embedded_));
 }
 
@@ -147,10 +168,11 @@ std::vector<core::ReceiptSource*> Queueing::receipts() {
 }
 
 Result<void> Queueing::consume(core::Handler& listener) {
+  configured_.forward_to(listener);
   if (storage_->queue) {
-    FLEXI_TRY(consumer_, storage_->queue->serve(listener));
+    FLEXI_TRY(consumer_, storage_->queue->serve(configured_));
   } else if (rabbitmq_) {
-    FLEXI_TRY(consumer_, rabbitmq_->serve(listener));
+    FLEXI_TRY(consumer_, rabbitmq_->serve(configured_));
   }
   return core::ok();
 }

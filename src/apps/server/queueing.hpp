@@ -6,10 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "apps/server/configured_actions.hpp"
 #include "apps/server/delayed_messages.hpp"
-#include "apps/server/deliveries.hpp"
 #include "apps/server/stop_time.hpp"
 #include "apps/server/storage.hpp"
+#include "core/destination.hpp"
 #include "queues/rabbitmq/amqp.hpp"
 #include "queues/spool/spool.hpp"
 #include "services/broker/broker.hpp"
@@ -29,14 +30,14 @@ class Queueing {
 
   /// Where the broker puts messages; none: this process publishes nothing.
   std::optional<services::broker::BrokerWay> way();
-  /// One message for each of `actions`: the embedded queue takes all or none. Where RabbitMQ has taken some and not all, the caller's next try,
+  /// One message for each of `actions`. Where RabbitMQ has taken some and not all, the caller's next try,
   /// under the same id, brings those again.
   core::awaitable<core::Result<core::Reply>> publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context);
-  /// Past the queue to the only destination of an action's messages; null: it is not in this process, or there are several.
-  std::unique_ptr<connectors::DirectDelivery> direct(const std::optional<Deliveries::Only>& to) const;
+  /// The queue of an action or of a destination's label, for the pipeline to publish to in order; null: this process publishes nothing.
+  std::unique_ptr<core::Destination> destination(std::string label, boost::asio::any_io_executor executor);
   /// "orders" where RabbitMQ lacks the queue of an action, or of a destination; empty: none is missing.
   std::string missing_queue(const services::broker::CustomActions& actions) const;
-  /// The attempts that actions have of their own.
+  /// Applies the actions' retry settings. Messages of all other custom actions wait.
   void try_again_as(const services::broker::CustomActions& actions);
   /// What the queue gave up on; null: there is no queue.
   core::DeadLetters* dead_letters() { return letters_; }
@@ -59,6 +60,8 @@ class Queueing {
   Storage* storage_ = nullptr;
   queues::embedded::QueueOptions embedded_{};
   std::vector<std::string> queues_{};  ///< by action, in RabbitMQ
+  std::vector<std::string> ordered_{};  ///< those of them that lead to a connector
+  ConfiguredActions configured_;
   std::unique_ptr<queues::rabbitmq::AmqpTransport> rabbitmq_;
   std::unique_ptr<core::Client> publisher_;
   std::optional<services::broker::PublishedMessages> published_;

@@ -94,15 +94,15 @@ class Running {
     system_.shows(queueing_);
     system_.shows(actions_);
     FLEXI_TRY(queueing_.open(settings_, role_, storage_, process_, admin_token_, asked()));
-    FLEXI_TRY(services_.open({settings_, storage_, process_, ways_.any_to(kLogger)}, role_, queueing_.dead_letters(), reload_));
-    FLEXI_TRY(ways_.open_local(role_, *services_.router));
     auto connect = [this](const std::string& endpoint) { return transports_.connect_foreign(endpoint); };
     auto connect_destination = [this](const std::string& endpoint, auto& action) { return transports_.connect_destination(endpoint, action); };
-    FLEXI_TRY(actions_.open(settings_, {connect, connect_destination}, queueing_, storage_, role_.broker));
+    FLEXI_TRY(actions_.open(settings_, {connect, connect_destination}, queueing_, storage_));
+    FLEXI_TRY(services_.open({settings_, storage_, process_, ways_.any_to(kLogger)}, role_, actions_.dead_letters(), reload_));
+    FLEXI_TRY(ways_.open_local(role_, *services_.router));
     if (role_.broker) {
       FLEXI_TRY(find_replicas());
     }
-    if (role_.broker) messages_.open(storage_, process_, ways_, queueing_);
+    if (role_.broker) messages_.open(storage_, process_, ways_, queueing_, actions_.flow_service());
     if (role_.broker) lab_.emplace(settings_.lab, lab_ports());
     if (role_.broker) broker_ = services::broker::make_broker(broker_parts(), settings_.broker);
     FLEXI_TRY(consume());
@@ -116,7 +116,7 @@ class Running {
     FLEXI_TRY(ways_.loop_back(listeners_));
     actions_.start();
     auto connect_receiver = [this](const std::string& endpoint) { return transports_.connect_destination(endpoint, {}); };
-    FLEXI_TRY(alerts_.open(connect_receiver, ways_.any_to(core::actions::kMail), queueing_.dead_letters()));
+    FLEXI_TRY(alerts_.open(connect_receiver, ways_.any_to(core::actions::kMail), actions_.dead_letters()));
     return broker_ ? queueing_.take_requests(*served.broker) : core::ok();
   }
 
@@ -134,13 +134,14 @@ class Running {
     services_.stop_tails();
     for (auto& listener : listeners_) ingress.spawn(stop_listener(listener, time.left()));
     ingress.spawn(queueing_.stop_requests(time.left()));
-    ingress.spawn(actions_.stop_sources(time.left()));
+    ingress.spawn(actions_.stop_sources());
     ingress.spawn(alerts_.stop(time));
     ingress.spawn(system_.stop());
     ingress.spawn(messages_.stop());
     if (lab_) ingress.spawn(lab_->stop());
     impatience.spawn(hurry(signals, time, ingress));
     co_await ingress.join();
+    co_await actions_.stop_flows(time);
     co_await queueing_.stop(time);
     co_await actions_.stop(time);
     co_await services_.stop(time.left());
@@ -153,11 +154,12 @@ class Running {
   }
 
  private:
-  core::awaitable<Result<void>> replace(services::broker::CustomActions actions) {
+  core::awaitable<Result<std::vector<std::string>>> replace(services::broker::CustomActions actions) {
     Actions::Route route;
     if (broker_) route = [this](std::vector<services::broker::BrokerAction> own) { return broker_->replace(routes_with(std::move(own))); };
-    FLEXI_CO_TRY(co_await actions_.replace(actions, std::move(route)));
-    co_return broker_ ? transports_.take_hooks(actions) : core::ok();
+    FLEXI_CO_TRY(auto notes, co_await actions_.replace(actions, std::move(route)));
+    FLEXI_CO_TRY(broker_ ? transports_.take_hooks(actions) : core::ok());
+    co_return notes;
   }
   Result<void> find_replicas() {
     FLEXI_TRY(replicas_.open(role_));
@@ -202,7 +204,8 @@ class Running {
   core::Handler* accounts() { return role_.broker || role_.runs(kAuthentication) ? ways_.any_to(kAuthentication) : nullptr; }
   core::Handler* guarded(core::Handler* door, std::optional<services::broker::TokenGate>& gate) {
     if (!door || !accounts()) return door;
-    return &gate.emplace(*door, *accounts(), [this](const std::string& action) { return actions_.is_protected(action); });
+    return &gate.emplace(*door, *accounts(), [this](const std::string& action) { return actions_.is_protected(action); },
+                         [this](const std::string& action) { return actions_.guards_signed_hook(action); });
   }
   /// By gRPC where the logger can be reached so; else as any log that must be stored.
   core::Via log_grpc() const {
@@ -251,6 +254,7 @@ class Running {
     parts.administration.push_back({"lab.", *lab_});
     parts.administration.push_back({"receipts.", messages_.receipts()});
     parts.administration.push_back({"ledger.", messages_.ledger()});
+    for (const auto* prefix : {"backlogs.", "sources."}) parts.administration.push_back({prefix, actions_.flow_service()});
     parts.idempotency = storage_.idempotency.get();
     parts.board = &system_.board();
     return parts;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/storage.hpp"
 
+#include "stores/journal/sqlite_journal.hpp"
 #include "stores/sqlite/user_store.hpp"
 
 namespace flexi::apps {
@@ -63,6 +64,10 @@ Result<void> Storage::open_embedded(const Settings& settings, const RoleTraits& 
     FLEXI_TRY(published, stores::sqlite::SqlitePublishedStore::open(*database, settings.published, *book));
   }
   if (role.broker) {
+    FLEXI_TRY(journal, stores::journal::open(*database, directory.database_file()));
+    if (!settings.has_rabbitmq()) {
+      FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
+    }
     auto& messages = settings.has_rabbitmq() ? delays : queue;
     FLEXI_TRY(messages, queues::embedded::EmbeddedQueue::open({.database = *database, .shards = process.shards, .log = process.log, .metrics = process.metrics,
                                                                      .counted_by_stores = counted_by_stores()},

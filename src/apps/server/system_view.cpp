@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <filesystem>
 
+#include "apps/flows/flow_status.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 
@@ -45,8 +46,9 @@ std::vector<services::system::SystemPart> SystemView::parts() {
           {"stores", at_once([this] { return stores_json(); })},
           {"services", [this](core::CallContext context) { return services_.to_json(std::move(context)); }},
           {"peers", at_once([this] { return peers_json(); })},
-          {"sources", at_once([this] { return sources_json(); })},
-          {"destinations", at_once([this] { return destinations_json(); })}};
+          {"sources", at_once([this] { return sources_json(flows()); })},
+          {"destinations", at_once([this] { return destinations_json(flows()); })},
+          {"quotas", at_once([this] { return quotas_json(flows(), settings_.queue.max_messages, settings_.queue.max_bytes); })}};
 }
 
 void SystemView::listens(core::Via via, std::string endpoint) {
@@ -101,41 +103,6 @@ std::string SystemView::peers_json() const {
   return json.end_array().take();
 }
 
-namespace {
-
-/// An error without the address that stands beside it.
-std::string_view reason_of(std::string_view failure, std::string_view address) {
-  if (!failure.starts_with(address)) return failure;
-  failure.remove_prefix(address.size());
-  return failure.substr(std::min(failure.find_first_not_of(": "), failure.size()));
-}
-
-}  // namespace
-
-std::string SystemView::sources_json() const {
-  JsonWriter json;
-  json.begin_array();
-  for (auto& status : actions_ ? actions_->sources() : std::vector<Sources::Status>()) {
-    json.begin_object().field("action", status.action).field("source", status.source).field("taken", status.taken);
-    json.field("state", !status.failure.empty() ? "failing" : status.ended ? "ended" : "read");
-    if (!status.failure.empty()) json.field("because", reason_of(status.failure, status.source));
-    json.end_object();
-  }
-  return json.end_array().take();
-}
-
-std::string SystemView::destinations_json() const {
-  JsonWriter json;
-  json.begin_array();
-  for (auto& status : actions_ ? actions_->destinations() : std::vector<Deliveries::Status>()) {
-    json.begin_object().field("action", status.action).field("destination", status.destination).field("delivered", status.delivered);
-    json.field("state", status.failure.empty() ? "ok" : "failing");
-    if (!status.failure.empty()) json.field("because", reason_of(status.failure, status.destination));
-    json.end_object();
-  }
-  return json.end_array().take();
-}
-
 std::string SystemView::stores_json() const {
   JsonWriter json;
   json.begin_array();
@@ -162,11 +129,22 @@ core::awaitable<Result<std::string>> SystemView::embedded_json(core::CallContext
   if (!state) co_return state.error();
   auto overdue = co_await storage_.queue->overdue(kUsualWait, std::move(context));
   if (!overdue) co_return overdue.error();
-  auto& [depth, dead_letters, bytes, oldest] = state.value();
+  const auto& requests = state.value();
+  const auto journal = flows();
+  const auto totals = journal_totals(journal);
+  auto oldest = requests.oldest_age;
+  for (auto& row : journal.destinations) {
+    if (row.oldest == core::Timestamp{}) continue;
+    const auto age = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now() - row.oldest);
+    oldest = std::max(age, oldest.value_or(std::chrono::seconds(0)));
+    if (age >= kUsualWait) overdue.value().push_back({row.label, row.counts.pending + row.counts.delayed, core::to_unix_micros(row.oldest)});
+  }
   JsonWriter json;
-  json.begin_object().field("kind", "embedded").field("depth", depth).field("dead_letters", dead_letters).field("bytes", bytes).key("oldest_seconds");
+  json.begin_object().field("kind", "embedded").field("depth", requests.depth + totals.depth);
+  json.field("dead_letters", requests.dead_letters + totals.dead_letters).field("bytes", requests.bytes + totals.bytes).key("oldest_seconds");
   if (oldest) json.value(oldest->count());
   else json.raw("null");
+  json.field("fill", requests.fill);
   json.key("overdue").begin_array();
   const auto now = core::to_unix_micros(std::chrono::system_clock::now());
   for (auto& [action, messages, accepted_at] : overdue.value())
@@ -198,7 +176,8 @@ core::awaitable<Result<std::string>> SystemView::rabbitmq_json(core::CallContext
   json.field("connected", why.empty());
   if (const auto version = queueing_->rabbitmq()->server_version(); !version.empty()) json.field("version", version);
   if (depths) {
-    std::int64_t waiting = 0, dead = 0;
+    const auto journal = journal_totals(flows());
+    std::int64_t waiting = journal.depth, dead = journal.dead_letters;
     std::string leaderless;
     for (auto& queue : depths.value()) {
       (queue.role == Role::dead ? dead : waiting) += queue.messages;

@@ -13,6 +13,7 @@
 #include "apps/server/queueing.hpp"
 #include "apps/server/service_view.hpp"
 #include "apps/server/storage.hpp"
+#include "pipeline/status.hpp"
 #include "runtime/async/task_scope.hpp"
 #include "services/broker/way_board.hpp"
 #include "services/system/system_service.hpp"
@@ -46,8 +47,7 @@ class SystemView {
   core::awaitable<void> sample();
   std::string listening_json() const;
   std::string peers_json() const;
-  std::string sources_json() const;
-  std::string destinations_json() const;
+  pipeline::Status flows() const { return actions_ ? actions_->status() : pipeline::Status(); }
   std::string stores_json() const;
   core::awaitable<core::Result<std::string>> queue_json(core::CallContext context);
   core::awaitable<core::Result<std::string>> embedded_json(core::CallContext context);

@@ -8,7 +8,7 @@
 #include <optional>
 #include <thread>
 
-#include "apps/server/endpoints.hpp"
+#include "apps/flows/endpoints.hpp"
 #include "runtime/net/address.hpp"
 
 namespace flexi::apps {
@@ -43,12 +43,12 @@ Found knock(const Endpoint& service, milliseconds patience) {
 
 Found look_at_source(const std::string& url) {
   FLEXI_TRY(auto opened, open_source(url));
-  return opened.source->look();
+  return opened.source->probe();
 }
 
 Found look_at_destination(const std::string& url, milliseconds patience) {
   FLEXI_TRY(auto destination, check_destination(url));
-  if (destination) return destination->look();
+  if (destination) return destination->probe();
   FLEXI_TRY(const auto service, Endpoint::parse(url));
   return knock(service, patience);
 }
@@ -59,8 +59,9 @@ std::vector<Tried> try_endpoints(const services::broker::CustomActions& actions,
   const auto until = std::chrono::steady_clock::now() + patience;
   std::vector<Tried> all;
   std::vector<std::future<Found>> answers;
-  const auto begin = [&](const std::string& path, const std::vector<std::string>& urls, auto look) {
-    for (auto& url : urls) {
+  const auto begin = [&](const std::string& path, const std::vector<runtime::NamedAddress>& entries, auto look) {
+    for (auto& entry : entries) {
+      const auto& url = entry.url;
       const auto endpoint = Endpoint::parse(url);
       if (!endpoint || (endpoint.value().scheme == "amqp" && endpoint.value().hosts.empty())) continue;  // a consumer of the queue's
       std::packaged_task<Found()> task([url, look] { return look(url); });
@@ -73,7 +74,7 @@ std::vector<Tried> try_endpoints(const services::broker::CustomActions& actions,
   for (auto& [name, action] : actions) {
     begin("actions." + name + ".from", action.from, look_at_source);
     begin("actions." + name + ".to", action.to, to_destination);
-    begin("actions." + name + ".url", action.url, to_destination);
+    begin("actions." + name + ".url", runtime::unnamed_addresses(action.url), to_destination);
   }
   for (std::size_t i = 0; i < all.size(); ++i)
     if (answers[i].wait_until(until) == std::future_status::ready) all[i].found = answers[i].get();

@@ -1,112 +1,224 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <deque>
+// Consumes a classic queue, a quorum queue or a stream.
+//
+// Invariants: a delivery is acknowledged only after the intake has committed it. Nothing is consumed until the intake has capacity, because
+//   every delivery counts towards a quorum queue's delivery limit. While the intake is full, heartbeats continue and at most one batch is held.
+// Format: the dedup key is the sender's message_id. Only streams have a checkpoint: see stream_position.hpp.
+// Recovery: queues redeliver what was not acknowledged.
 
-#include "connectors/amqp/foreign.hpp"
-#include "connectors/amqp/foreign_link.hpp"
+#include <algorithm>
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "connectors/amqp/amqp.hpp"
+#include "connectors/amqp/blocking_channel.hpp"
+#include "connectors/amqp/properties.hpp"
+#include "connectors/amqp/stream_position.hpp"
 
 namespace flexi::connectors::amqp {
 
 using core::Result;
+using drivers::amqp::bytes_of;
+using drivers::amqp::MethodReply;
 
 namespace {
 
-constexpr std::int64_t kMostPrefetch = 1000;  ///< fewer than an intake takes without waiting: a heartbeat is never late
-constexpr std::chrono::milliseconds kShortest{1}, kLongest{250};
-constexpr std::chrono::seconds kSettle{10};
+constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000};
 
-std::string text_of(const HeaderValue& value) {
-  if (auto* text = std::get_if<std::string>(&value)) return *text;
-  if (auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
-  return std::get<bool>(value) ? "true" : "false";
-}
+struct SourceOptions {
+  std::int64_t prefetch = 500;
+  std::string begin = "latest", properties = "common";
+};
 
-class QueueSource final : public Source, private ChannelUser {
+/// One run of the source.
+class Subscription final : private drivers::amqp::ChannelUser {
  public:
-  explicit QueueSource(ForeignOptions options) : options_(std::move(options)) {}
+  Subscription(const Address& address, const SourceOptions& options, core::Intake& intake)
+      : address_(address), options_(options), intake_(intake), decoder_(options.properties == "all"), channel_(address, *this) {}
 
-  Result<void> run(Intake& intake) override {
-    intake_ = &intake;
-    tags_.clear();
-    acknowledged_ = 0;
-    ended_ = core::ok();
-    const auto go_on = [&intake] { return !intake.stopping(); };
-    ForeignLink link(options_, *this);
-    if (auto begun = begin(link, go_on); !begun) return intake.stopping() ? core::ok() : begun;
-    intake.connected();
-    // Nobody tells when the queue has taken something: it is looked at often while it does, and rarely while it doesn't.
-    for (auto pause = kShortest; ended_ && link.is_open() && !intake.stopping();) {
-      const auto before = tags_.size();
-      link.run(pause);
-      pause = acknowledge(link, intake.taken()) || tags_.size() > before ? kShortest : std::min(pause * 2, kLongest);
+  Result<void> run() {
+    if (auto subscribed = subscribe()) {
+      intake_.report_connected();
+      read();
+    } else {
+      end_with(subscribed.error());
     }
-    if (ended_ && link->why_over()) ended_ = core::unavailable(options_.name + ": " + link->why_over()->message, link->why_over()->detail);
-    intake.settle(kSettle);
-    if (link.is_open()) acknowledge(link, intake.taken());
-    return intake.stopping() ? core::ok() : ended_;
+    end_with(core::cancelled("the source is stopping"));
+    channel_.close();
+    return *ended_;
   }
-
-  Result<std::string> look() override { return ForeignLink::look(options_); }
 
  private:
-  Result<void> begin(ForeignLink& link, const ForeignLink::GoOn& go_on) {
-    FLEXI_TRY(link.open(go_on));
-    amqp_basic_qos_t qos{0, static_cast<std::uint16_t>(options_.prefetch), 0};
-    FLEXI_TRY(link.call(AMQP_BASIC_QOS_METHOD, &qos, go_on));
-    amqp_basic_consume_t consume{};
-    consume.queue = bytes_of(options_.queue);
-    FLEXI_TRY(const auto consuming, link.call(AMQP_BASIC_CONSUME_METHOD, &consume, go_on));
-    if (!consuming.refused()) return core::ok();
-    if (consuming.code == 404) return no_queue(options_);
-    if (consuming.code == 403)
-      return core::permission_denied(options_.name + ": this user may not read the queue, or somebody else reads it alone", consuming.text);
-    return core::unavailable(options_.name + " can't be read: " + consuming.text);
+  /// AMQP has no query for a queue's type, but only streams accept an offset.
+  Result<void> subscribe() {
+    stream_ = StreamPosition::parse(intake_.checkpoint());
+    auto offset = stream_.value_or(StreamPosition{}).consumer_argument();
+    if (!stream_ && options_.begin == "latest") {
+      // The offset of "next" is unknown until a message arrives. Until then, a restart resumes by time.
+      stream_ = {.kind = StreamPosition::Kind::since, .value = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now())};
+      offset = {AMQP_FIELD_KIND_UTF8, {.bytes = bytes_of("next")}};
+    }
+    if (!stream_) stream_.emplace();
+    amqp_table_entry_t argument{bytes_of(kStreamOffset), offset};
+    FLEXI_TRY(auto reply, consume({1, &argument}));
+    if (reply.code == AMQP_PRECONDITION_FAILED && reply.text.find(kStreamOffset) != std::string::npos) {
+      stream_.reset();
+      FLEXI_TRY(reply, consume(amqp_empty_table));
+    }
+    if (reply.code == AMQP_NOT_FOUND) return address_.missing();
+    if (reply.code == AMQP_ACCESS_REFUSED)
+      return core::permission_denied(address_.name + ": this user may not read the queue, or it has an exclusive consumer", reply.text);
+    if (reply.refused()) return core::unavailable(address_.name + " cannot be read: " + reply.text);
+    must_push_ = true;
+    return core::ok();
   }
 
-  /// @return whether there was something to acknowledge
-  bool acknowledge(ForeignLink& link, std::uint64_t taken) {
-    if (taken == acknowledged_) return false;
-    tags_.erase(tags_.begin(), tags_.begin() + static_cast<std::ptrdiff_t>(taken - acknowledged_ - 1));
-    link->ack(ForeignLink::kChannel, tags_.front(), true);  // and all before it
-    tags_.pop_front();
-    acknowledged_ = taken;
+  Result<MethodReply> consume(amqp_table_t arguments) {
+    const auto running = [this] { return !intake_.stopping(); };
+    FLEXI_TRY(channel_.open(running));
+    amqp_basic_qos_t qos{0, static_cast<std::uint16_t>(options_.prefetch), 0};
+    FLEXI_TRY(channel_.call(AMQP_BASIC_QOS_METHOD, &qos, running));
+    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .arguments = arguments};
+    return channel_.call(AMQP_BASIC_CONSUME_METHOD, &request, running);
+  }
+
+  void read() {
+    const auto resume_deadline = Clock::now() + kResumeTimeout;
+    // A commit cannot interrupt a wait for the socket, so the waits are short while there is progress.
+    for (auto timeout = kShortestPoll; !ended_ && channel_.is_open() && !intake_.stopping();) {
+      const bool pushed = push(), acknowledged = acknowledge();
+      timeout = pushed || acknowledged ? kShortestPoll : std::min(timeout * 2, kLongestPoll);
+      const bool window_full = !must_push_ && std::ssize(tags_) >= options_.prefetch;
+      if (window_full) intake_.wait_committed(acknowledged_ + 1, timeout);
+      channel_.poll(window_full ? std::chrono::milliseconds() : timeout);
+      // RabbitMQ accepts an offset beyond the end of a stream, and silently waits for it.
+      if (stream_ && stream_->kind == StreamPosition::Kind::after && !resumed_ && Clock::now() > resume_deadline)
+        end_with(core::not_found(address_.name + " has no message at offset " + std::to_string(stream_->value) +
+                                 ", where reading stopped: if the stream was recreated, start this source afresh with begin=earliest"));
+    }
+    if (const auto& why = channel_.connection().why_over()) end_with(core::unavailable(address_.name + ": " + why->message, why->detail));
+    if (!channel_.is_open()) end_with(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + close_reason_));
+    if (channel_.is_open()) push();  // otherwise the open batch is redelivered anyway
+    intake_.flush(kFlushTimeout);
+    if (channel_.is_open()) acknowledge();
+  }
+
+  bool push() {
+    if (!must_push_ || intake_.capacity() == 0) return false;
+    intake_.push(stream_ ? stream_->format() : std::string());
+    must_push_ = false;
+    channel_.connection().pause_reading(false);
     return true;
   }
 
-  void on_delivery(Delivery delivery) override {
-    auto& message = delivery.message;
-    if (!ended_) return;
-    if (message.truncated()) {
-      ended_ = core::invalid_argument(options_.name + " has a message of " + std::to_string(message.body_bytes) + " bytes, more than 64 MiB: take it out");
-      return;
-    }
-    Incoming incoming{.content = {.bytes = std::move(message.body), .type = std::move(message.content_type)}, .place = std::move(message.message_id)};
-    auto& content = incoming.content;
-    if (delivery.routing_key != options_.queue) content.key = std::move(delivery.routing_key);
-    for (auto& [name, property] : kProperties)
-      if (auto& text = message.*property; !text.empty()) content.headers.emplace_back(name, std::move(text));
-    for (auto& [name, value] : message.headers) content.headers.emplace_back(std::move(name), text_of(value));
-    if (intake_->give(std::move(incoming))) tags_.push_back(delivery.tag);
+  bool acknowledge() {
+    const auto count = intake_.committed_count() - acknowledged_;
+    if (count == 0) return false;
+    channel_.connection().ack(BlockingChannel::kNumber, tags_[count - 1], true);
+    tags_.erase(tags_.begin(), tags_.begin() + static_cast<std::ptrdiff_t>(count));
+    acknowledged_ += count;
+    return true;
   }
 
-  void on_consumer_cancelled(std::string) override { ended_ = no_queue(options_); }
-  void on_channel_closed(const MethodReply& why) override { ended_ = core::unavailable(options_.name + ": RabbitMQ closed the channel: " + why.text); }
+  void on_delivery(drivers::amqp::Delivery delivery) override {
+    const auto& message = delivery.message;
+    if (ended_) return;
+    if (message.truncated())
+      return end_with(core::invalid_argument(address_.name + " has a message of " + std::to_string(message.body_bytes) + " bytes, more than 64 MiB: remove it"));
 
-  const ForeignOptions options_;
-  Intake* intake_ = nullptr;
-  std::deque<std::uint64_t> tags_;  ///< of what was given and is not acknowledged
+    core::Origin origin{.dedup_key = message.message_id};
+    std::string generation, position;
+    if (const auto offset = stream_ ? message.number(kStreamOffset) : std::nullopt) {
+      if (!std::exchange(resumed_, true) && !check_resumption(*offset, delivery)) return;
+      stream_->advance(*offset, message);
+      if (message.message_id.empty()) {
+        generation = std::to_string(stream_->generation);
+        position = generation + " " + std::to_string(*offset);
+        origin = {.partition = generation, .sequence = static_cast<std::uint64_t>(*offset), .dedup_key = position};
+      }
+    }
+    const auto key = delivery.routing_key == address_.queue ? std::string_view() : delivery.routing_key;
+    const auto stable_form = decoder_.stable_form_of(message, key);
+    origin.stable_form = &stable_form;
+    if (!intake_.add(decoder_.record_of(message, key), origin)) channel_.connection().pause_reading(true);
+    tags_.push_back(delivery.tag);
+    must_push_ = true;
+  }
+
+  /// Compares a stream's first delivery with the checkpoint. @return whether it is a record to add
+  bool check_resumption(std::int64_t offset, const drivers::amqp::Delivery& delivery) {
+    if (stream_->kind != StreamPosition::Kind::after) return true;
+    if (stream_->is_contradicted_by(offset, delivery.message)) {
+      stream_ = {.generation = stream_->generation + 1};
+      must_push_ = true;
+      end_with(core::unavailable(address_.name + " has been recreated, and is read from its beginning"));
+      return false;
+    }
+    if (offset == stream_->value) {
+      channel_.connection().ack(BlockingChannel::kNumber, delivery.tag, false);
+      return false;
+    }
+    if (const auto lost = offset - stream_->value - 1; lost > 0)
+      intake_.report_lost(static_cast<std::uint64_t>(lost), "the stream now starts at offset " + std::to_string(offset) + ": raise its retention");
+    return true;
+  }
+
+  void end_with(core::Error error) {
+    if (!ended_) ended_ = std::move(error);
+  }
+
+  bool needs_encoded_properties() const override { return true; }
+  void on_consumer_cancelled(std::string) override { end_with(address_.missing()); }
+  void on_channel_closed(const MethodReply& why) override { close_reason_ = why.text; }
+
+  const Address& address_;
+  const SourceOptions& options_;
+  core::Intake& intake_;
+  RecordDecoder decoder_;
+  std::optional<StreamPosition> stream_;  ///< none: the queue is not a stream
+  bool resumed_ = false;
+  bool must_push_ = false;
+  std::deque<std::uint64_t> tags_;  ///< of the records that are added and not acknowledged
   std::uint64_t acknowledged_ = 0;
-  Result<void> ended_ = core::ok();  ///< why nothing more comes
+  std::optional<core::Error> ended_;  ///< once set, deliveries are ignored
+  std::string close_reason_;
+  BlockingChannel channel_;  ///< last, because closing it calls back
+};
+
+class QueueSource final : public core::Source {
+ public:
+  QueueSource(Address address, SourceOptions options) : address_(std::move(address)), options_(std::move(options)) {}
+
+  Result<void> run(core::Intake& intake) override {
+    while (intake.capacity() == 0)
+      if (!intake.sleep(kLongestPoll)) return core::ok();
+    auto result = Subscription(address_, options_, intake).run();
+    if (intake.stopping()) return core::ok();
+    return result;
+  }
+  bool redelivers() const override { return true; }
+  Result<std::string> probe() override { return BlockingChannel::probe(address_); }
+
+ private:
+  const Address address_;
+  const SourceOptions options_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> make_source(const drivers::Endpoint& from) {
-  FLEXI_TRY(auto options, ForeignOptions::read(from, [](runtime::OptionVisitor& v, ForeignOptions& o) {
-              v.field("queue", o.queue, "The queue that is read");
-              v.field("prefetch", o.prefetch, "Messages that are taken and not yet acknowledged", {.least = 1, .most = kMostPrefetch});
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
+  SourceOptions options;
+  FLEXI_TRY(auto address, Address::parse(from, [&options](runtime::OptionVisitor& v, Address& parsed) {
+              v.field("queue", parsed.queue, "The queue or stream to read");
+              v.field("prefetch", options.prefetch, "How many messages may be unacknowledged", {.least = 1, .most = 1000});
+              v.field("begin", options.begin, "Where a stream is read from the first time", {.one_of = "earliest, latest"});
+              v.field("properties", options.properties, "With `all`, message_id, app_id, expiration and priority are carried as headers",
+                      {.one_of = "common, all"});
             }));
-  if (options.queue.empty()) return from.wrong("names no queue: write amqp://user:password@host/vhost?queue=orders");
-  return std::unique_ptr<Source>(std::make_unique<QueueSource>(std::move(options)));
+  if (address.queue.empty()) return from.wrong("names no queue: write amqp://user:password@host/vhost?queue=orders");
+  return std::unique_ptr<core::Source>(std::make_unique<QueueSource>(std::move(address), std::move(options)));
 }
 
 }  // namespace flexi::connectors::amqp

@@ -10,17 +10,16 @@ namespace flexi::connectors::cron {
 
 using core::Result;
 
-const EndpointKind kKind{.schemes = {"cron"}, .source = make_source};
+const Connector kConnector{.schemes = {"cron"}, .source = make_source};
 
 namespace {
 
-constexpr std::chrono::seconds kSettle{30};
-constexpr std::chrono::milliseconds kLongestWait{10'000};  ///< somebody may set the clock, or wake the machine
+constexpr std::chrono::milliseconds kMaxSleep{10'000};  ///< the clock may be set, or the machine suspended
 
-std::string position_of(const Planned& planned) { return std::to_string(planned.at.time_since_epoch().count()) + " " + std::to_string(planned.minute); }
+std::string checkpoint_of(const Planned& planned) { return std::to_string(planned.at.time_since_epoch().count()) + " " + std::to_string(planned.minute); }
 
-std::optional<Planned> planned_of(const std::string& position) {
-  std::istringstream in(position);
+std::optional<Planned> planned_of(const std::string& checkpoint) {
+  std::istringstream in(checkpoint);
   std::int64_t seconds = 0;
   Planned planned;
   if (!(in >> seconds >> planned.minute)) return std::nullopt;
@@ -28,33 +27,35 @@ std::optional<Planned> planned_of(const std::string& position) {
   return planned;
 }
 
-class Clock final : public Source {
+class CronSource final : public core::Source {
  public:
-  Clock(Schedule schedule, std::function<core::Timestamp()> now) : schedule_(std::move(schedule)), now_(std::move(now)) {}
+  CronSource(Schedule schedule, std::function<core::Timestamp()> now) : schedule_(std::move(schedule)), now_(std::move(now)) {}
 
-  Result<void> run(Intake& intake) override {
-    intake.connected();
-    auto last = planned_of(intake.position()).value_or(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
+  Result<void> run(core::Intake& intake) override {
+    intake.report_connected();
+    auto last = planned_of(intake.checkpoint()).value_or(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
     for (auto next = schedule_.next(last); next && !intake.stopping();) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(next->at - now_());
       if (left.count() > 0) {
-        intake.wait(std::min(left, kLongestWait));
+        intake.sleep(std::min(left, kMaxSleep));
         continue;
       }
-      // Of those that were missed the last is made up for.
-      const auto behind = schedule_.next(*next);
-      if (!behind || behind->at == next->at || behind->at > now_()) {
+      // Of several missed times, only the last is delivered.
+      const auto following = schedule_.next(*next);
+      if (!following || following->at == next->at || following->at > now_()) {
         runtime::JsonWriter json;
         json.begin_object().field("planned", next->text).end_object();
-        if (!intake.give({.content = {.bytes = json.take()}, .place = next->text + " " + std::to_string(next->minute), .position = position_of(*next)})) break;
+        intake.add({.value = json.take()}, {.dedup_key = next->text + " " + std::to_string(next->minute)});
+        if (!intake.push(checkpoint_of(*next))) break;
       }
-      next = behind;
+      next = following;
     }
-    intake.settle(kSettle);
     return core::ok();
   }
 
-  Result<std::string> look() override {
+  bool redelivers() const override { return false; }
+
+  Result<std::string> probe() override {
     const auto next = schedule_.next(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
     return next ? "next at " + next->text : std::string();
   }
@@ -66,16 +67,16 @@ class Clock final : public Source {
 
 struct Options {
   std::string zone{};
-  void describe(runtime::OptionVisitor& v) { v.field("zone", zone, "Whose clock counts, as Europe/Berlin; this machine's unless set"); }
+  void describe(runtime::OptionVisitor& v) { v.field("zone", zone, "The time zone, such as Europe/Berlin; by default this machine's"); }
 };
 
 }  // namespace
 
-std::unique_ptr<Source> make_source(Schedule schedule, std::function<core::Timestamp()> now) {
-  return std::make_unique<Clock>(std::move(schedule), std::move(now));
+std::unique_ptr<core::Source> make_source(Schedule schedule, std::function<core::Timestamp()> now) {
+  return std::make_unique<CronSource>(std::move(schedule), std::move(now));
 }
 
-Result<std::unique_ptr<Source>> make_source(const Endpoint& from) {
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   Options options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (!from.hosts.empty()) return from.wrong("has no host: write cron:0 7 * * 1-5");

@@ -10,25 +10,32 @@ namespace {
 
 core::Timestamp at(const char* text) { return core::parse_rfc3339(text).value(); }
 
-/// Takes all, and ends at a time: whoever waits makes it pass.
-struct FakeIntake final : Intake {
-  bool give(Incoming message) override {
-    taken_position = message.position;
-    given.push_back(message.content.bytes);
+/// Commits at once and stops at `end`. Sleeping advances its clock.
+struct FakeIntake final : core::Intake {
+  bool add(const core::Record& record, const core::Origin&) override {
+    given.emplace_back(record.value_bytes());
     return true;
   }
-  std::uint64_t taken() const override { return given.size(); }
-  bool settle(std::chrono::milliseconds) override { return true; }
-  bool wait(std::chrono::milliseconds time) override {
+  bool push(std::string_view checkpoint) override {
+    committed = checkpoint;
+    return true;
+  }
+  std::size_t capacity() const override { return 1; }
+  std::uint64_t committed_count() const override { return given.size(); }
+  bool wait_committed(std::uint64_t, std::chrono::milliseconds) override { return true; }
+  bool flush(std::chrono::milliseconds) override { return true; }
+  bool needs_dedup_keys() const override { return false; }
+  bool sleep(std::chrono::milliseconds time) override {
     now += time;
     return !stopping();
   }
   bool stopping() const override { return now >= end; }
-  std::string position() const override { return taken_position; }
-  void connected() override {}
+  std::string checkpoint() const override { return committed; }
+  void report_connected() override {}
+  void report_lost(std::uint64_t, std::string_view) override {}
 
   core::Timestamp now, end;
-  std::string taken_position;
+  std::string committed;
   std::vector<std::string> given;
 };
 
@@ -62,12 +69,12 @@ TEST_F(CronSourceTest, MakesUpForTheLastTimeThatWasMissed) {
 }
 
 TEST(CronEndpoint, ReadsItsAddress) {
-  EXPECT_TRUE(make_source(Endpoint::parse("cron:0 7 * * 1-5?zone=Europe/Berlin").value()));
-  EXPECT_TRUE(make_source(Endpoint::parse("cron:*/5 * * * *").value()));
-  EXPECT_TRUE(make_source(Endpoint::parse("cron:@daily").value()));
-  EXPECT_EQ(make_source(Endpoint::parse("cron:0 7 * *  8").value()).error().message,
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("cron:0 7 * * 1-5?zone=Europe/Berlin").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("cron:*/5 * * * *").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("cron:@daily").value()));
+  EXPECT_EQ(make_source(drivers::Endpoint::parse("cron:0 7 * *  8").value()).error().message,
             "cron:0 7 * *  8: the day of the week \"8\" must be 0 to 7, or sun to sat, with - , * and /");
-  EXPECT_FALSE(make_source(Endpoint::parse("cron://host/0 7 * * *").value()));
+  EXPECT_FALSE(make_source(drivers::Endpoint::parse("cron://host/0 7 * * *").value()));
 }
 
 }  // namespace

@@ -86,11 +86,13 @@ std::string text_of(ondemand::value value) {
 Result<void> CsvReader::read_header(std::string_view head, TextForm form, const std::string& charset) {
   LineCutter lines(form, 0);
   lines.add(head);
-  for (std::string line; !has_header();) {
+  std::string converted;
+  for (std::string_view line; !has_header();) {
     FLEXI_TRY(const bool more, lines.next(line, true));
     if (!more) break;
     if (!charset.empty()) {
-      FLEXI_TRY(line, runtime::to_utf8(line, charset));
+      FLEXI_TRY(converted, runtime::to_utf8(line, charset));
+      line = converted;
     }
     if (!add(line)) continue;
     FLEXI_TRY(take());

@@ -8,13 +8,14 @@
 #include <ctime>
 #include <filesystem>
 #include <optional>
+#include <unordered_map>
 
-#include "connectors/file/csv.hpp"
 #include "connectors/file/file.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/line_cutter.hpp"
+#include "connectors/file/line_format.hpp"
+#include "connectors/file/stream_writer.hpp"
 #include "runtime/new_file.hpp"
-#include "runtime/text/json.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -23,8 +24,8 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kHeadBytes = 64 * 1024;
-constexpr int kMostOfOneDay = 10'000;
+constexpr std::size_t kHeadBytes = 64 * 1024, kMinBatchBytes = 128 * 1024, kPrefetchDistance = 8;
+constexpr int kMaxFilesPerDay = 10'000;
 
 struct WriteOptions {
   std::string format = "lines";
@@ -32,9 +33,9 @@ struct WriteOptions {
   bool daily = false, once = true;
   void describe(runtime::OptionVisitor& v) {
     v.field("format", format, "lines, or csv: a table whose columns are the fields of JSON objects", {.one_of = "lines, csv"});
-    v.field("max_bytes", max_bytes, "Begin a new file when this one is so large; 0: never", {.least = 1024, .or_zero = true});
-    v.field("daily", daily, "Begin a new file each day");
-    v.field("once", once, "Keep beside the file which messages it has, so that none is written twice");
+    v.field("max_bytes", max_bytes, "Start a new file at this size; 0: never", {.least = 1024, .or_zero = true});
+    v.field("daily", daily, "Start a new file each day");
+    v.field("once", once, "Keep a journal beside the file, so that no message is written twice");
   }
 };
 
@@ -46,153 +47,187 @@ std::string day_of(std::time_t time) {
   return text;
 }
 
-class FileDestination final : public Destination {
+class FileDestination final : public core::Destination {
  public:
   FileDestination(std::string path, std::string name, WriteOptions options)
-      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), journal_(path_) {}
-
-  void deliver(std::span<Outgoing> messages) override {
-    auto delivered = open();
-    if (delivered) delivered = is_stream_ ? write_stream(messages) : write_file(messages);
-    if (delivered) return;
-    for (auto& message : messages)
-      if (message.answer && !message.duplicate) message.answer = delivered.error();
+      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), journal_(path_) {
+    if (options_.format == "csv") encoder_.table.emplace();
   }
 
-  Result<std::string> look() override {
+  Result<void> deliver(const core::Delivery& delivery) override {
+    FLEXI_TRY(open());
+    if (stream_) return stream_->deliver(delivery.records);
+    scope_ = checksum_of(delivery.label);
+    ids_.clear();
+    for (auto& outgoing : delivery.records) ids_.push_back(fingerprint(outgoing.id, scope_));
+    if (options_.once) {
+      FLEXI_TRY(lock_journal(delivery));
+    }
+    auto result = write_batch(delivery);
+    if (result) journal_.unlock();
+    else journal_.close();
+    return result;
+  }
+
+  Result<std::string> probe() override {
     if (path_ == "-" || ::access(path_.c_str(), W_OK) == 0) return std::string();
-    const auto folder = std::filesystem::path(path_).parent_path();
-    if (errno != ENOENT || ::access(folder.empty() ? "." : folder.c_str(), W_OK) != 0) return failed();
+    if (errno != ENOENT || ::access(folder().c_str(), W_OK) != 0) return failure();
     return std::string("as a new file");
   }
 
  private:
-  core::Error failed(core::Sent sent = core::Sent::no) const {
-    auto error = core::unavailable(name_ + " can't be written: " + std::strerror(errno));
-    error.sent = sent;
+  core::Error failure() const { return core::unavailable(name_ + " can't be written: " + std::strerror(errno)); }
+  std::filesystem::path folder() const { return std::filesystem::path(path_).parent_path() / "."; }
+
+  /// Opens the file that has the name now: logrotate or another process may have renamed the previous one.
+  Result<void> open() {
+    if (stream_ || (file_ && identity_of(path_) == identity_)) return core::ok();
+    constexpr int kFlags = O_APPEND | O_CLOEXEC | O_NONBLOCK;
+    OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO) : ::open(path_.c_str(), O_RDWR | O_CREAT | kFlags, 0644));
+    if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));  // a write-only pipe or device
+    struct stat status {};
+    if (!file || ::fstat(file.fd(), &status) != 0) return failure();
+    if (path_ == "-" || !S_ISREG(status.st_mode)) {
+      file_ = OpenFile();
+      stream_.emplace(std::move(file), name_, encoder_);
+      return core::ok();
+    }
+    // A new file's name must be durable too. Not every file system can sync a directory.
+    if (status.st_size == 0) ::fsync(OpenFile(::open(folder().c_str(), O_RDONLY | O_CLOEXEC)).fd());
+    file_ = std::move(file);
+    identity_ = identity_of(file_);
+    head_known_ = false;
+    return core::ok();
+  }
+
+  /// Checks the file's encoding and adopts its CSV header.
+  Result<void> read_head(std::string_view head, LineEncoder& encoder) const {
+    const auto form = TextForm::of(head, false);
+    if (form.start.encoding != runtime::Encoding::utf8) return core::unavailable(name_ + " is UTF-16, but messages are written as UTF-8: name another file");
+    if (!encoder.table) return core::ok();
+    CsvReader rows;
+    if (auto header = rows.read_header(head, form); !header) return core::unavailable(name_ + " has a header that " + header.error().message);
+    if (rows.has_header()) encoder.table.emplace(rows.names(), rows.separator());
+    return core::ok();
+  }
+
+  Result<void> lock_journal(const core::Delivery& delivery) {
+    std::unordered_map<std::uint64_t, const core::Outgoing*> by_id;  // filled only for a recovery
+    LineEncoder encoder;
+    return journal_.lock([&](std::uint64_t id, std::string& line) -> std::optional<std::uint64_t> {
+      if (by_id.empty()) {
+        for (std::size_t i = 0; i < ids_.size(); ++i) by_id[ids_[i]] = &delivery.records[i];
+        encoder = encoder_;
+        const auto head = bytes_at(file_, 0, kHeadBytes);
+        if (!read_head(head.substr(0, head.rfind('\n') + 1), encoder)) return std::nullopt;  // without a torn header
+      }
+      const auto found = by_id.find(id);
+      if (found == by_id.end() || !encoder.append(line, found->second->record.value_bytes(), false)) return std::nullopt;
+      return found->second->offset;
+    });
+  }
+
+  Result<void> write_batch(const core::Delivery& delivery) {
+    FLEXI_TRY(open());  // another process may have rotated the file while we waited for the lock
+    if (!head_known_) {
+      FLEXI_TRY(read_head(bytes_at(file_, 0, kHeadBytes), encoder_));
+      head_known_ = size_of(file_) > 0;
+    }
+    FLEXI_TRY(rotate());
+    Intent intent{.file = fingerprint(identity_), .begin = size_of(file_), .writer = delivery.writer.empty() ? 0 : fingerprint(delivery.writer), .scope = scope_};
+    const auto count = encode(delivery.records, intent);
+    if (!ends_.empty()) {
+      const auto begin = intent.begin;
+      if (options_.once) {
+        intent.first_offset = delivery.records.front().offset;
+        intent.seal(text_, ends_);
+        FLEXI_TRY(journal_.append(std::move(intent)));
+      }
+      FLEXI_TRY(write_text(begin));
+    }
+    for (auto& outgoing : delivery.records.first(count)) outgoing.stored = !outgoing.rejection;
+    return core::ok();
+  }
+
+  /// Fills `text_`, `ends_` and the intent's ids with the records that the file lacks. @return how many records it has examined
+  std::size_t encode(std::span<core::Outgoing> records, Intent& intent) {
+    const auto stored_offsets = journal_.offsets_without_ids(intent.writer, scope_);
+    // A rotation ends the batch, but small limits must not cost a sync every few records.
+    const auto room = options_.max_bytes > 0 ? std::max(static_cast<std::size_t>(options_.max_bytes - intent.begin), kMinBatchBytes) : text_.max_size();
+    if (intent.begin > 0 && bytes_at(file_, intent.begin - 1, 1) != "\n") intent.preamble = "\n";
+    text_ = intent.preamble;
+    ends_.clear();
+    intent.ids.reserve(records.size());
+    std::size_t i = 0;
+    for (; i < records.size() && text_.size() < room; ++i) {
+      if (i + kPrefetchDistance < ids_.size()) journal_.ids().prefetch(ids_[i + kPrefetchDistance]);
+      auto& outgoing = records[i];
+      const std::int64_t accepted_at = outgoing.accepted_at.time_since_epoch() / std::chrono::microseconds(1);
+      intent.accepted_until = std::max(intent.accepted_until, accepted_at);
+      if (journal_.ids().contains(ids_[i])) continue;
+      const auto line_begin = text_.size();
+      const bool starts_file = intent.begin == 0 && line_begin == 0;
+      if (auto encoded = encoder_.append(text_, outgoing.record.value_bytes(), starts_file); !encoded) {
+        outgoing.reject(std::move(encoded).error());
+      } else if (stored_offsets.contains(outgoing.offset, accepted_at)) {  // checked after encoding, because the range includes rejected records
+        text_.resize(line_begin);
+      } else {
+        if (starts_file) text_.insert(0, intent.preamble = encoder_.header());
+        intent.ids.push_back(ids_[i]);
+        ends_.push_back({intent.ids.size(), text_.size(), outgoing.offset});
+      }
+    }
+    return i;
+  }
+
+  Result<void> write_text(std::int64_t begin) {
+    const auto written = write_all(file_, text_);
+    if (written == text_.size() && ::fdatasync(file_.fd()) == 0) return core::ok();
+    auto error = failure();
+    const bool tail_is_ours = size_of(file_) == begin + static_cast<std::int64_t>(written);
+    if (written > 0 && (!tail_is_ours || ::ftruncate(file_.fd(), begin) != 0)) error.sent = core::Sent::maybe;
     return error;
   }
 
-  /// The file that has the name now: logrotate, or another process, may have renamed the last one.
-  Result<void> open() {
-    if (file_ && (is_stream_ || identity_of(path_) == identity_of(file_))) return core::ok();
-    file_ = OpenFile(path_ == "-" ? ::dup(STDOUT_FILENO) : ::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-    // A pipe, a terminal and the like may be opened for writing alone.
-    if (!file_ && errno != ENOENT) file_ = OpenFile(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
-    struct stat status {};
-    if (!file_ || ::fstat(file_.fd(), &status) != 0) return failed();
-    is_stream_ = path_ == "-" || !S_ISREG(status.st_mode);
-    if (is_stream_) return core::ok();
-    const auto head = bytes_at(file_, 0, kHeadBytes);
-    const auto form = TextForm::of(head, false);
-    if (form.start.encoding != runtime::Encoding::utf8) return core::unavailable(name_ + " is a text in UTF-16, and what comes is UTF-8: name another file");
-    if (options_.format != "csv") return core::ok();
-    CsvReader rows;
-    if (auto header = rows.read_header(head, form); !header) return core::unavailable(name_ + " has a header that " + header.error().message);
-    if (rows.has_header()) table_ = CsvWriter(rows.names(), rows.separator());
-    return core::ok();
-  }
-
-  Result<void> write_stream(std::span<Outgoing> messages) {
-    std::string text;
-    for (auto& message : messages) append(text, message, table_.has_header());
-    return write(text);
-  }
-
-  Result<void> write_file(std::span<Outgoing> messages) {
-    if (!options_.once) return write_batch(messages);
-    FLEXI_TRY(journal_.begin());
-    auto written = open();  // it may have been rotated while others had their turn
-    if (written) written = write_batch(messages);
-    journal_.done();
-    return written;
-  }
-
-  Result<void> write_batch(std::span<Outgoing> messages) {
-    FLEXI_TRY(rotate());
-    Journal::Batch batch{.file = identity_of(file_), .begin = size_of(file_)};
-    std::string text;
-    // Somebody's last line may lack its end.
-    if (batch.begin > 0 && bytes_at(file_, batch.begin - 1, 1) != "\n") text += '\n';
-    const auto before = text.size();
-    for (auto& message : messages) {
-      auto id = std::to_string(checksum_of(message.action)) + "." + message.id.str();
-      message.duplicate = options_.once && journal_.knows(id);
-      if (!message.duplicate && append(text, message, batch.begin > 0 || text.size() > before)) batch.ids.push_back(std::move(id));
-    }
-    if (text.size() == before) return core::ok();
-    batch.bytes = static_cast<std::int64_t>(text.size());
-    batch.checksum = checksum_of(text);
-    const auto begin = batch.begin;
-    if (options_.once) {
-      FLEXI_TRY(journal_.note(std::move(batch)));
-    }
-    auto written = write(text);
-    if (written) return written;
-    // Half of it helps nobody, least of all on a full disk.
-    if (options_.once && ::ftruncate(file_.fd(), begin) == 0) {
-      journal_.take_back();
-      written.error().sent = core::Sent::no;
-    }
-    return written;
-  }
-
-  /// @return whether it can be a line: else its answer says why not
-  bool append(std::string& text, Outgoing& message, bool has_header) {
-    const auto& bytes = message.content.bytes;
-    if (options_.format == "csv") {
-      std::string row;
-      message.answer = table_.append(row, bytes);
-      if (message.answer) text += has_header ? row : table_.header() + row;
-      return bool(message.answer);
-    }
-    // A message is one line, whatever is in it.
-    text += bytes.find('\n') == bytes.npos && runtime::is_utf8(bytes) ? bytes : payload_of({.bytes = bytes}).text;
-    text += '\n';
-    return true;
-  }
-
-  Result<void> write(std::string_view text) {
-    while (!text.empty()) {
-      const auto count = ::write(file_.fd(), text.data(), text.size());
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0) return failed(core::Sent::maybe);
-      text.remove_prefix(static_cast<std::size_t>(count));
-    }
-    if (!is_stream_ && ::fdatasync(file_.fd()) != 0) return failed(core::Sent::maybe);
-    return core::ok();
-  }
-
-  /// "orders.jsonl" becomes "orders.jsonl.2026-12-21", or "orders.jsonl.2026-12-21.1" where that is there.
+  /// Renames "orders.jsonl" to "orders.jsonl.2026-12-21", or to "orders.jsonl.2026-12-21.1" if that exists.
   Result<void> rotate() {
+    if (options_.max_bytes == 0 && !options_.daily) return core::ok();
     struct stat status {};
-    if (::fstat(file_.fd(), &status) != 0) return failed();
+    if (::fstat(file_.fd(), &status) != 0) return failure();
     const auto day = day_of(status.st_mtime);
     const bool due = (options_.max_bytes > 0 && status.st_size >= options_.max_bytes) || (options_.daily && day != day_of(std::time(nullptr)));
     if (!due || status.st_size == 0) return core::ok();
-    for (int number = 0; number < kMostOfOneDay; ++number) {
+    for (int number = 0; number < kMaxFilesPerDay; ++number) {
       auto renamed = runtime::rename_to_new(path_, path_ + "." + day + (number == 0 ? "" : "." + std::to_string(number)));
       if (renamed) return open();
       if (renamed.error().kind != core::ErrorKind::conflict) return renamed;
     }
-    return core::unavailable(name_ + " can't be rotated: there are " + std::to_string(kMostOfOneDay) + " files of that day");
+    return core::unavailable(name_ + " can't be rotated: there are " + std::to_string(kMaxFilesPerDay) + " files of that day");
   }
 
   const std::string path_, name_;
   const WriteOptions options_;
   Journal journal_;
+  LineEncoder encoder_;
+  std::optional<StreamWriter> stream_;  ///< set if the output is not a regular file
   OpenFile file_;
-  bool is_stream_ = false;
-  CsvWriter table_;
+  std::string identity_;
+  bool head_known_ = false;
+
+  // The current batch. The buffers are reused.
+  std::uint32_t scope_ = 0;
+  std::vector<std::uint64_t> ids_;
+  std::string text_;
+  std::vector<Prefix> ends_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to) {
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (to.path.empty() || !to.hosts.empty()) return to.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
-  return std::unique_ptr<Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options));
+  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options));
 }
 
 }  // namespace flexi::connectors::file

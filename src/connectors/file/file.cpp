@@ -3,6 +3,6 @@
 
 namespace flexi::connectors::file {
 
-const EndpointKind kKind{.schemes = {"file"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{.schemes = {"file"}, .source = make_source, .destination = make_destination};
 
 }  // namespace flexi::connectors::file

@@ -7,18 +7,19 @@ namespace flexi::connectors::file {
 namespace {
 
 TEST(FileEndpoint, WantsAFile) {
-  EXPECT_TRUE(make_source(Endpoint::parse("file:orders.jsonl").value()));
-  EXPECT_TRUE(make_source(Endpoint::parse("-").value()));
-  for (auto* url : {"file:", "file://host/orders.jsonl"}) EXPECT_FALSE(make_source(Endpoint::parse(url).value())) << url;
-  EXPECT_EQ(make_source(Endpoint::parse("file:x?folow=yes").value()).error().message, "file:x: has no option \"folow\": there are follow, format, charset");
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("file:orders.jsonl").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("-").value()));
+  for (auto* url : {"file:", "file://host/orders.jsonl"}) EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
+  EXPECT_EQ(make_source(drivers::Endpoint::parse("file:x?folow=yes").value()).error().message,
+            "file:x: has no option \"folow\": there are follow, format, charset");
 }
 
 TEST(FileEndpoint, KnowsFormatsAndCharsets) {
-  EXPECT_TRUE(make_source(Endpoint::parse("file:x?format=csv&charset=windows-1252").value()));
-  EXPECT_FALSE(make_source(Endpoint::parse("file:x?charset=klingon").value()));
-  EXPECT_FALSE(make_source(Endpoint::parse("file:x?format=xml").value()));
-  EXPECT_TRUE(make_destination(Endpoint::parse("file:x?format=csv&max_bytes=10MB&daily=yes").value()));
-  EXPECT_FALSE(make_destination(Endpoint::parse("file:x?max_bytes=3").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("file:x?format=csv&charset=windows-1252").value()));
+  EXPECT_FALSE(make_source(drivers::Endpoint::parse("file:x?charset=klingon").value()));
+  EXPECT_FALSE(make_source(drivers::Endpoint::parse("file:x?format=xml").value()));
+  EXPECT_TRUE(make_destination(drivers::Endpoint::parse("file:x?format=csv&max_bytes=10MB&daily=yes").value()));
+  EXPECT_FALSE(make_destination(drivers::Endpoint::parse("file:x?max_bytes=3").value()));
 }
 
 }  // namespace

@@ -5,178 +5,212 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <filesystem>
-#include <map>
-#include <sstream>
+#include <set>
 #include <thread>
 
 namespace flexi::connectors::file {
 
 using core::Result;
-using Clock = std::chrono::steady_clock;
 
 namespace {
 
-/// Some ten thousand messages: far more than can be under way at once.
-constexpr std::chrono::milliseconds kPause{5}, kLongestTurn{4'000};
-constexpr std::int64_t kMostJournalBytes = 1 << 20, kKeptBytes = kMostJournalBytes / 2;
+constexpr std::chrono::milliseconds kLockPoll{1}, kLockTimeout{4'000};
+constexpr std::size_t kMaxJournalBytes = 1 << 20;
+/// What compaction keeps: ids up to either of the first two limits, and the offsets of that many writers.
+constexpr std::size_t kKeptBytes = kMaxJournalBytes / 2, kKeptIds = 24'000, kKeptWriters = 2'000;
 
-std::string journal_of(const std::string& path) {
-  const std::filesystem::path file(path);
-  return (file.parent_path() / ("." + file.filename().string() + ".flexiconnect")).string();
-}
-
-std::string line_of(const Journal::Batch& batch) {
-  std::ostringstream line;
-  line << batch.file << ' ' << batch.begin << ' ' << batch.bytes << ' ' << batch.checksum;
-  for (auto& id : batch.ids) line << ' ' << id;
-  line << '\n';
-  return line.str();
-}
-
-bool write_whole(int fd, std::string_view text) {
-  const auto count = ::write(fd, text.data(), text.size());
-  if (count >= 0 && count < static_cast<ssize_t>(text.size())) errno = ENOSPC;
-  return count == static_cast<ssize_t>(text.size());
-}
+std::string journal_path(const std::filesystem::path& output) { return output.parent_path() / ("." + output.filename().string() + ".flexiconnect"); }
 
 }  // namespace
 
-Journal::Journal(std::string path) : path_(std::move(path)), journal_path_(journal_of(path_)) {}
+Journal::Journal(std::string output_path) : output_path_(std::move(output_path)), path_(journal_path(output_path_)) {}
 
-core::Error Journal::failed() const {
-  return core::unavailable(journal_path_ + ", which keeps each message from being written twice, can't be written: " + std::strerror(errno) +
-                           "; ?once=no does without");
+core::Error Journal::failure() const {
+  return core::unavailable(path_ + ", which prevents duplicates, can't be written: " + std::strerror(errno) + " (to write without it, add ?once=no)");
 }
 
-Result<void> Journal::open() {
-  journal_ = OpenFile(::open(journal_path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-  lines_.clear(), known_.clear();
-  end_ = 0;
-  if (!journal_) return failed();
-  return core::ok();
+Result<void> Journal::lock(const Redelivered& redelivered) {
+  FLEXI_TRY(acquire());
+  auto result = catch_up(redelivered);
+  if (!result) close();
+  return result;
 }
 
-Result<void> Journal::begin() {
-  for (;;) {
+void Journal::unlock() {
+  if (journal_) ::flock(journal_.fd(), LOCK_UN);
+}
+
+Result<void> Journal::acquire() {
+  const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
+  for (;; close()) {
     if (!journal_) {
-      FLEXI_TRY(open());
+      journal_ = OpenFile(::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+      if (!journal_) return failure();
+      entries_.clear();
+      end_ = 0;
+      reindex();
     }
-    for (auto until = Clock::now() + kLongestTurn; ::flock(journal_.fd(), LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(kPause)) {
-      if (errno != EWOULDBLOCK && errno != EINTR) return failed();
-      if (Clock::now() > until) return core::unavailable(path_ + " is being written by another process, which does not end");
+    while (::flock(journal_.fd(), LOCK_EX | LOCK_NB) != 0) {
+      if (errno != EWOULDBLOCK && errno != EINTR) return failure();
+      if (std::chrono::steady_clock::now() > deadline) return core::unavailable(output_path_ + " is locked by another process that is writing to it");
+      std::this_thread::sleep_for(kLockPoll);
     }
-    if (identity_of(journal_) == identity_of(journal_path_)) break;
-    journal_ = OpenFile();  // another process has shortened it, or somebody deleted it
+    if (identity_of(journal_) != identity_of(path_)) continue;  // compacted by another process, or deleted
+    // Another process removes our last entry if the output was emptied.
+    if (entries_.empty() || bytes_at(journal_, entries_.back().position, entries_.back().line.size()) == entries_.back().line) return core::ok();
   }
-  const bool first = end_ == 0;
-  if (size_of(journal_) == end_) return core::ok();
-  read();
-  mend_last();
-  Result<void> forgotten = core::ok();
-  if (first) forgotten = forget_what_has_gone();
-  if (!forgotten) journal_ = OpenFile();  // is read once more
-  return forgotten;
 }
 
-void Journal::done() { ::flock(journal_.fd(), LOCK_UN); }
+Result<void> Journal::catch_up(const Redelivered& redelivered) {
+  if (size_of(journal_) <= end_) return core::ok();
+  const bool first_read = end_ == 0;
+  FLEXI_TRY(read_new_entries());
+  FLEXI_TRY(recover_last(redelivered));
+  if (!first_read) return core::ok();
+  return forget_removed_batches();
+}
 
-void Journal::read() {
-  const auto text = bytes_at(journal_, end_, static_cast<std::size_t>(std::max<std::int64_t>(size_of(journal_) - end_, 0)));
-  std::size_t begin = 0;
-  for (auto end = text.find('\n'); end != text.npos; begin = end + 1, end = text.find('\n', begin)) {
-    std::istringstream in(text.substr(begin, end - begin));
-    Line line{.at = end_ + static_cast<std::int64_t>(begin)};
-    auto& batch = line.batch;
-    if (!(in >> batch.file >> batch.begin >> batch.bytes >> batch.checksum)) continue;
-    for (std::string id; in >> id;) known_.insert(id), batch.ids.push_back(id);
-    lines_.push_back(std::move(line));
+Result<void> Journal::read_new_entries() {
+  const auto size = static_cast<std::size_t>(std::max(size_of(journal_), end_) - end_);
+  const auto text = bytes_at(journal_, end_, size);
+  if (text.size() != size) return failure();
+  std::string_view rest = text;
+  while (const auto length = rest.find('\n') + 1) {
+    const auto line = rest.substr(0, length);
+    if (auto intent = Intent::decode(line)) {
+      index(*intent);
+      entries_.push_back({std::move(*intent), std::string(line), end_});
+    }
+    end_ += static_cast<std::int64_t>(length);
+    rest.remove_prefix(length);
   }
-  end_ += static_cast<std::int64_t>(begin);
-  if (begin < text.size()) cut_from(end_);  // its writer was killed
+  if (!rest.empty() && ::ftruncate(journal_.fd(), end_) != 0) return failure();
+  return core::ok();
 }
 
-void Journal::cut_from(std::int64_t at) {
-  while (!lines_.empty() && lines_.back().at >= at) {
-    for (auto& id : lines_.back().batch.ids) known_.erase(known_.find(id));
-    lines_.pop_back();
+Result<void> Journal::recover_last(const Redelivered& redelivered) {
+  if (entries_.empty() || entries_.back().intent.ids.empty()) return core::ok();
+  auto& last = entries_.back();
+  auto& intent = last.intent;
+  const auto is_its_file = [&intent](const std::string& path) { return fingerprint(identity_of(path)) == intent.file; };
+  const auto candidates = is_its_file(output_path_) ? std::vector{output_path_} : rotated_from(output_path_);
+  const auto path = std::find_if(candidates.begin(), candidates.end(), is_its_file);
+  const OpenFile output(path == candidates.end() ? -1 : ::open(path->c_str(), O_RDONLY | O_CLOEXEC));
+  if (!output) return core::ok();
+  const auto output_failure = [&path] { return core::unavailable(*path + " can't be recovered: " + std::strerror(errno)); };
+
+  // The writer may have been killed before it synced.
+  if (::fdatasync(output.fd()) != 0) return output_failure();
+  const auto size = size_of(output);
+  const auto length = std::min(intent.bytes, static_cast<std::size_t>(std::max(size, intent.begin) - intent.begin));
+  const auto found = bytes_at(output, intent.begin, length);
+  if (found.size() != length) return output_failure();
+  if (intent.matches(found)) return core::ok();
+
+  const auto [complete, torn] = examine(intent, found, redelivered);
+  const auto complete_end = intent.begin + static_cast<std::int64_t>(complete.bytes);
+  if (torn && complete_end < size && size < intent.end() && size_of(output) == size && ::truncate(path->c_str(), complete_end) != 0) return output_failure();
+  if (complete.records > 0) {
+    intent.ids.resize(complete.records);
+    intent.seal(std::string_view(found).substr(0, complete.bytes), std::span(&complete, 1));
+    intent.blocks.clear();
+    last.line = intent.encode();
+    return rewrite();
   }
-  if (::ftruncate(journal_.fd(), at) == 0) end_ = at;
+  // Unlike rewrite(), this works on a full disk.
+  if (::ftruncate(journal_.fd(), last.position) != 0) return failure();
+  end_ = last.position;
+  entries_.pop_back();
+  reindex();
+  return core::ok();
 }
 
-void Journal::take_back() {
-  if (!lines_.empty()) cut_from(lines_.back().at);
-}
-
-/// Whoever wrote the last batch may have been killed meanwhile: then there is less of it, and nobody was told that it is there.
-void Journal::mend_last() {
-  if (lines_.empty()) return;
-  const auto& last = lines_.back().batch;
-  std::string path = path_;
-  if (identity_of(path) != last.file)
-    for (auto& rotated : rotated_from(path_))
-      if (identity_of(rotated) == last.file) path = rotated;
-  const OpenFile file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
-  if (!file || identity_of(file) != last.file) return;
-  const auto size = size_of(file), end = last.begin + last.bytes;
-  if (size >= end && checksum_of(bytes_at(file, last.begin, static_cast<std::size_t>(last.bytes))) == last.checksum) return;
-  if (size > last.begin && size < end && ::ftruncate(file.fd(), last.begin) != 0) return;
-  take_back();
-}
-
-/// Who deletes or empties the file wants its messages anew.
-Result<void> Journal::forget_what_has_gone() {
-  std::map<std::string, std::int64_t> sizes;
-  auto paths = rotated_from(path_);
-  paths.push_back(path_);
+/// Deleting or emptying the output allows its records to be written again.
+Result<void> Journal::forget_removed_batches() {
+  std::map<std::uint64_t, std::int64_t> sizes;
+  auto paths = rotated_from(output_path_);
+  paths.push_back(output_path_);
   for (auto& path : paths)
-    if (const OpenFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)); file) sizes[identity_of(file)] = size_of(file);
-  const auto before = lines_.size();
-  std::erase_if(lines_, [&](const Line& line) {
-    const auto found = sizes.find(line.batch.file);
-    return found == sizes.end() || found->second < line.batch.begin + line.batch.bytes;
-  });
-  if (lines_.size() < before) return shorten(2 * kMostJournalBytes);
+    if (const OpenFile file(::open(path.c_str(), O_PATH | O_CLOEXEC)); file) sizes[fingerprint(identity_of(file))] = size_of(file);
+  if (std::erase_if(entries_, [&sizes](const Entry& entry) { return sizes[entry.intent.file] < entry.intent.end(); }) == 0) return core::ok();
+  return rewrite();
+}
+
+Journal::Offsets Journal::offsets_without_ids(std::uint64_t writer, std::uint32_t scope) const {
+  Offsets newest;
+  if (const auto scopes = newest_.find(writer); scopes != newest_.end())
+    for (auto& [other, offsets] : scopes->second)
+      if (other != scope && std::pair(offsets.accepted_until, offsets.end) > std::pair(newest.accepted_until, newest.end)) newest = offsets;
+  return newest;
+}
+
+Result<void> Journal::append(Intent intent) {
+  auto line = intent.encode();
+  if (static_cast<std::size_t>(end_) + line.size() > kMaxJournalBytes) {
+    FLEXI_TRY(compact());
+  }
+  if (write_all(journal_, line) != line.size()) return failure();
+  index(intent);
+  entries_.push_back({std::move(intent), std::move(line), end_});
+  end_ += std::ssize(entries_.back().line);
   return core::ok();
 }
 
-/// Writes it anew with its last batches.
-Result<void> Journal::shorten(std::int64_t kept_bytes) {
+Result<void> Journal::compact() {
+  std::vector<Entry> kept;
+  std::set<std::uint64_t> writers;
+  std::size_t bytes = 0, ids = 0;
+  for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
+    auto& intent = entry->intent;
+    if (bytes >= kKeptBytes || ids >= kKeptIds) {
+      if (intent.writer == 0 || writers.size() == kKeptWriters || !writers.insert(intent.writer).second) continue;
+      intent.ids = std::vector<std::uint64_t>();
+    }
+    if (intent.version != 1) {
+      intent.blocks = std::vector<Intent::Block>();
+      intent.preamble.clear();
+      entry->line = intent.encode();
+    }
+    bytes += entry->line.size();
+    ids += intent.ids.size();
+    kept.push_back(std::move(*entry));
+  }
+  std::reverse(kept.begin(), kept.end());
+  entries_ = std::move(kept);
+  return rewrite();
+}
+
+Result<void> Journal::rewrite() {
   std::string text;
-  std::deque<std::string> kept;
-  for (auto line = lines_.rbegin(); line != lines_.rend() && kept_bytes > 0; ++line) {
-    kept.push_front(line_of(line->batch));
-    kept_bytes -= static_cast<std::int64_t>(kept.front().size());
+  for (auto& entry : entries_) {
+    entry.position = std::ssize(text);
+    text += entry.line;
   }
-  for (auto& line : kept) text += line;
-  const auto next = journal_path_ + ".new";
-  OpenFile file(::open(next.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644));
-  // Locked before anybody else can find it.
-  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || !write_whole(file.fd(), text) || ::rename(next.c_str(), journal_path_.c_str()) != 0) return failed();
+  const auto temporary = path_ + ".new";
+  OpenFile file(::open(temporary.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644));
+  // The new journal is locked before other processes can open it.
+  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || write_all(file, text) != text.size() || ::rename(temporary.c_str(), path_.c_str()) != 0) return failure();
   journal_ = std::move(file);
-  lines_.clear(), known_.clear();
-  end_ = 0;
-  read();
+  end_ = std::ssize(text);
+  reindex();
   return core::ok();
 }
 
-Result<void> Journal::note(Batch batch) {
-  if (end_ > kMostJournalBytes) {
-    FLEXI_TRY(shorten(kKeptBytes));
-  }
-  const auto text = line_of(batch);
-  if (!write_whole(journal_.fd(), text)) {
-    auto error = failed();
-    cut_from(end_);
-    return error;
-  }
-  for (auto& id : batch.ids) known_.insert(id);
-  lines_.push_back({std::move(batch), end_});
-  end_ += static_cast<std::int64_t>(text.size());
-  return core::ok();
+void Journal::index(const Intent& intent) {
+  ids_.insert(intent.ids);
+  if (intent.writer != 0)
+    newest_[intent.writer][intent.ids.empty() ? -1 : std::int64_t{intent.scope}] = {intent.first_offset, intent.last_offset + 1, intent.accepted_until};
+}
+
+void Journal::reindex() {
+  ids_.clear();
+  newest_.clear();
+  for (auto& entry : entries_) index(entry.intent);
 }
 
 }  // namespace flexi::connectors::file

@@ -1,57 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+// The journal of "orders.jsonl" is ".orders.jsonl.flexiconnect" in the same folder: the intents (intent.hpp) of its latest batches.
+//
+// Invariants
+//   1. The output is written only under an exclusive flock() of the journal, after the batch's intent.
+//   2. Every intent but the last describes a batch that is complete and synced.
+//   3. Compaction keeps the newest ids, and the offsets of each writer's newest dropped batch. A writer repeats only its last batch, so
+//      it recognises that batch however much others have written meanwhile.
+//
+// Recovery: whoever takes the lock and finds a last intent that it did not write checks that batch. Complete records stay, a torn tail is
+// truncated, and the intent is shortened to match. The journal is not synced, so a power failure can repeat a batch but cannot lose one.
+
 #include <cstdint>
-#include <deque>
+#include <map>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
+#include "connectors/file/fingerprint_set.hpp"
+#include "connectors/file/intent.hpp"
 #include "connectors/file/open_file.hpp"
 #include "core/result.hpp"
 
 namespace flexi::connectors::file {
 
-/// Which messages a file has: beside "orders.jsonl" lies ".orders.jsonl.flexiconnect", with a line for each of its last batches, written before the batch.
-/// So one that was cut short is known, and cut off, and a message that comes again is not written again. Several processes may write to one file: each
-/// takes its turn.
-/// Lifetime/threads: one thread
+/// Lifetime/threads: one thread; all other calls are made between lock() and unlock()
 class Journal {
  public:
-  struct Batch {
-    std::string file{};  ///< identity_of() it: it may be rotated
-    std::int64_t begin = 0, bytes = 0;
-    std::uint32_t checksum = 0;
-    std::vector<std::string> ids{};
+  struct Offsets {
+    std::uint64_t first = 0, end = 0;
+    std::int64_t accepted_until = 0;  ///< a data folder that was rolled back reuses offsets, but for records accepted later
+    bool contains(std::uint64_t offset, std::int64_t accepted_at) const { return first <= offset && offset < end && accepted_at <= accepted_until; }
   };
-  explicit Journal(std::string path);
 
-  /// Until done(), nobody else writes. Reads what others noted, and mends what one of them left behind when he was killed.
-  core::Result<void> begin();
-  void done();
-  bool knows(const std::string& id) const { return known_.contains(id); }
-  core::Result<void> note(Batch batch);
-  /// The last batch was not written.
-  void take_back();
+  explicit Journal(std::string output_path);
+
+  /// Takes the lock, reads the intents of other processes and recovers an interrupted batch.
+  core::Result<void> lock(const Redelivered& redelivered);
+  void unlock();
+  /// Unlocks, and makes the next lock() read everything and check the last batch.
+  void close() { journal_ = OpenFile(); }
+
+  const FingerprintSet& ids() const { return ids_; }
+  /// The writer's newest batch that ids() cannot recognise, because it was compacted or written under another label.
+  Offsets offsets_without_ids(std::uint64_t writer, std::uint32_t scope) const;
+  core::Result<void> append(Intent intent);
 
  private:
-  struct Line {
-    Batch batch;
-    std::int64_t at = 0;  ///< in the journal
+  struct Entry {
+    Intent intent;
+    std::string line;
+    std::int64_t position = 0;  ///< in the journal
   };
-  core::Result<void> open();
-  void read();
-  core::Result<void> forget_what_has_gone();
-  void mend_last();
-  core::Result<void> shorten(std::int64_t kept_bytes);
-  void cut_from(std::int64_t at);
-  core::Error failed() const;
 
-  const std::string path_, journal_path_;
+  core::Result<void> acquire();
+  core::Result<void> catch_up(const Redelivered& redelivered);
+  core::Result<void> read_new_entries();
+  core::Result<void> recover_last(const Redelivered& redelivered);
+  core::Result<void> forget_removed_batches();
+  core::Result<void> compact();
+  core::Result<void> rewrite();
+  void index(const Intent& intent);
+  void reindex();
+  core::Error failure() const;
+
+  const std::string output_path_, path_;
   OpenFile journal_;
-  std::int64_t end_ = 0;  ///< what was read and written of it
-  std::deque<Line> lines_;
-  std::unordered_multiset<std::string> known_;
+  std::int64_t end_ = 0;  ///< how much of the journal `entries_` covers
+  std::vector<Entry> entries_;
+  FingerprintSet ids_;
+  std::map<std::uint64_t, std::map<std::int64_t, Offsets>> newest_;  ///< by writer, then by scope; -1: compacted
 };
 
 }  // namespace flexi::connectors::file

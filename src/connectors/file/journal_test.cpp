@@ -2,6 +2,7 @@
 #include "connectors/file/journal.hpp"
 
 #include <fstream>
+#include <numeric>
 #include <sstream>
 
 #include "connectors/file/file.hpp"
@@ -10,20 +11,42 @@
 namespace flexi::connectors::file {
 namespace {
 
-struct FileDestinationTest : tests::FolderTest {
-  std::string path = folder_ + "/out.jsonl";
-  std::string options{};
+std::vector<int> range(int first, int end) {
+  std::vector<int> numbers(static_cast<std::size_t>(end - first));
+  std::iota(numbers.begin(), numbers.end(), first);
+  return numbers;
+}
 
-  std::unique_ptr<Destination> open() const { return make_destination(Endpoint::parse("file://" + path + options).value()).value(); }
-  /// Each number is a message with an id of its own.
-  static std::vector<Outgoing> deliver(Destination& to, const std::vector<int>& numbers) {
-    std::vector<Outgoing> messages;
-    for (int number : numbers)
-      messages.push_back({.id = core::MessageId::parse("id-" + std::to_string(number)).value(), .action = "copy", .content = {.bytes = std::to_string(number)}});
-    to.deliver(messages);
-    for (auto& message : messages) EXPECT_TRUE(message.answer) << message.answer.error().message;
-    return messages;
+std::string lines_of(const std::vector<int>& numbers) {
+  std::string text;
+  for (int number : numbers) text += std::to_string(number) + "\n";
+  return text;
+}
+
+struct FileDestinationTest : tests::FolderTest {
+  std::string path = folder_ + "/out.jsonl", journal = folder_ + "/.out.jsonl.flexiconnect";
+  std::string options{}, label = "copy@file:out.jsonl";
+  core::Timestamp now{};
+
+  std::unique_ptr<core::Destination> open() const { return make_destination(drivers::Endpoint::parse("file://" + path + options).value()).value(); }
+  /// Each number is the value, id and offset of a record.
+  void deliver(core::Destination& to, const std::vector<int>& numbers, std::string_view writer = {}) const {
+    std::vector<std::string> texts;
+    std::vector<core::Outgoing> records;
+    for (int number : numbers) texts.push_back(std::to_string(number));
+    for (auto& text : texts) records.push_back({.record = {.value = text}, .id = text, .offset = std::stoul(text), .accepted_at = now});
+    const auto result = to.deliver({.records = records, .label = label, .writer = writer});
+    ASSERT_TRUE(result) << result.error().message;
+    for (auto& record : records) ASSERT_TRUE(record.stored) << record.id;
   }
+  /// Each value is its own id.
+  std::vector<core::Outgoing> deliver_values(std::initializer_list<std::string_view> values) const {
+    std::vector<core::Outgoing> records;
+    for (auto value : values) records.push_back({.record = {.value = value}, .id = value});
+    EXPECT_TRUE(open()->deliver({.records = records, .label = label}));
+    return records;
+  }
+  void append(std::string_view text) const { std::ofstream(path, std::ios::app) << text; }
   static std::string text_of(const std::string& file) {
     std::ostringstream text;
     text << std::ifstream(file).rdbuf();
@@ -33,20 +56,88 @@ struct FileDestinationTest : tests::FolderTest {
 
 TEST_F(FileDestinationTest, WritesNoMessageTwice) {
   deliver(*open(), {1, 2});
-  const auto again = deliver(*open(), {2, 3});
-  EXPECT_TRUE(again[0].duplicate);
-  EXPECT_FALSE(again[1].duplicate);
+  deliver(*open(), {2, 3});
   EXPECT_EQ(text_of(path), "1\n2\n3\n");
 }
 
-TEST_F(FileDestinationTest, CutsOffWhatAKilledProcessHadBegun) {
-  deliver(*open(), {1});
-  deliver(*open(), {20, 30});
-  for (std::uintmax_t left : {7, 5, 3, 2}) {
-    std::filesystem::resize_file(path, left);
+TEST_F(FileDestinationTest, CompletesABatchThatWasCutAtAnyByte) {
+  for (std::uintmax_t size = 2; size <= 8; ++size) {
+    std::filesystem::remove(path);
+    deliver(*open(), {1});
+    deliver(*open(), {20, 30});
+    std::filesystem::resize_file(path, size);
     deliver(*open(), {30, 20});
-    EXPECT_EQ(text_of(path), "1\n30\n20\n") << left;
+    EXPECT_EQ(text_of(path), size < 5 ? "1\n30\n20\n" : "1\n20\n30\n") << size;
   }
+}
+
+TEST_F(FileDestinationTest, CompletesATableThatWasCutAtAnyByte) {
+  options = "?format=csv";
+  const std::string table = "one,two\r\n1,\"a\nb\"\r\n2,\r\n";
+  for (std::uintmax_t size = 0; size <= table.size(); ++size) {
+    std::filesystem::remove(path);
+    for (bool cut : {true, false}) {
+      EXPECT_TRUE(deliver_values({R"({"one":1,"two":"a\nb"})", "no row", R"({"one":2})"})[1].rejection);
+      EXPECT_EQ(text_of(path), table) << size;
+      if (cut) std::filesystem::resize_file(path, size);
+    }
+  }
+}
+
+TEST_F(FileDestinationTest, RemembersAWriterThatIsDownWhileAnotherRepairsAndFillsTheFile) {
+  deliver(*open(), range(1000, 4000), "down");
+  std::filesystem::resize_file(path, 8192);  // 1638 lines and 2 bytes
+  const auto other = open();
+  for (int first = 100'000; first < 300'000; first += 10'000) deliver(*other, range(first, first + 10'000), "up");
+  deliver(*open(), range(1000, 2000), "down");
+  deliver(*open(), range(2000, 5000), "down");
+  EXPECT_TRUE(text_of(path) == lines_of(range(1000, 2638)) + lines_of(range(100'000, 300'000)) + lines_of(range(2638, 5000)));
+}
+
+TEST_F(FileDestinationTest, NeverTruncatesWhatAnotherProgramAppended) {
+  for (std::string ours : {"", "10", "1000\n", "1000\n20"})
+    for (std::string theirs : {"x", "x\n", "longer than the whole batch\n"}) {
+      std::filesystem::remove(path);
+      deliver(*open(), {1000, 2000, 3000});
+      std::filesystem::resize_file(path, ours.size());
+      append(theirs);
+      deliver(*open(), {1000, 2000, 3000});
+      EXPECT_EQ(text_of(path), ours + theirs + (theirs == "x" ? "\n" : "") + (ours.size() < 5 ? "1000\n" : "") + "2000\n3000\n");
+    }
+}
+
+TEST_F(FileDestinationTest, RecognisesRecordsUnderANewWriterOrLabel) {
+  deliver(*open(), {1, 2}, "first");
+  deliver(*open(), {1, 2, 3}, "second");
+  label = "copy@renamed";
+  deliver(*open(), {1, 2, 3, 4}, "second");
+  EXPECT_EQ(text_of(path), "1\n2\n3\n4\n");
+}
+
+TEST_F(FileDestinationTest, WritesLaterRecordsThatReuseOffsets) {
+  deliver(*open(), {1, 3}, "rolled-back");
+  label = "copy@renamed";
+  now += std::chrono::seconds(1);
+  deliver(*open(), {2}, "rolled-back");
+  EXPECT_EQ(text_of(path), "1\n3\n2\n");
+}
+
+TEST_F(FileDestinationTest, ReadsAVersion1Journal) {
+  append("1\n20\n3");
+  const auto scope = " " + std::to_string(checksum_of(label)) + ".";
+  std::ofstream(journal) << identity_of(path) << " 0 2 " << checksum_of("1\n") << scope << "1\n"
+                         << identity_of(path) << " 2 6 " << checksum_of("20\n30\n") << scope << "20" << scope << "30\n";
+  deliver(*open(), {1, 20});
+  deliver(*open(), {1, 20, 30});
+  EXPECT_EQ(text_of(path), "1\n20\n30\n");
+}
+
+TEST_F(FileDestinationTest, IgnoresDamagedJournalLines) {
+  deliver(*open(), {1});
+  std::ofstream(journal, std::ios::app) << "v2 AAAA\nv2 !\n\nv2 unfinish";
+  deliver(*open(), {1, 2});
+  deliver(*open(), {1, 2});
+  EXPECT_EQ(text_of(path), "1\n2\n");
 }
 
 TEST_F(FileDestinationTest, WritesAnewWhatSomebodyDeletes) {
@@ -99,23 +190,21 @@ TEST_F(FileDestinationTest, FollowsARenamedFileNoLonger) {
 
 TEST_F(FileDestinationTest, KeepsItsJournalShort) {
   const auto to = open();
-  std::vector<int> numbers(1000);
-  for (int last = 0; last < 60'000;) {
-    for (int& number : numbers) number = ++last;
-    deliver(*to, numbers);
+  for (int first = 0; first < 200'000; first += 5000) {
+    deliver(*to, range(first, first + 5000));
+    EXPECT_LE(std::filesystem::file_size(journal), 1u << 20);
   }
-  EXPECT_LT(std::filesystem::file_size(folder_ + "/.out.jsonl.flexiconnect"), 1u << 21);
-  EXPECT_TRUE(deliver(*open(), {60'000})[0].duplicate);
+  deliver(*open(), range(176'000, 200'000));
+  EXPECT_TRUE(text_of(path) == lines_of(range(0, 200'000)));
 }
 
 TEST_F(FileDestinationTest, WritesATable) {
   options = "?format=csv";
   std::ofstream(path) << "b;a\r\n1;2\r\n";
-  std::vector<Outgoing> messages{{.id = core::MessageId::generate(), .action = "copy", .content = {.bytes = R"({"a":"x;y","b":3})"}},
-                                 {.id = core::MessageId::generate(), .action = "copy", .content = {.bytes = R"({"c":3})"}}};
-  open()->deliver(messages);
+  const auto records = deliver_values({R"({"a":"x;y","b":3})", R"({"c":3})"});
   EXPECT_EQ(text_of(path), "b;a\r\n1;2\r\n3;\"x;y\"\r\n");
-  EXPECT_EQ(messages[1].answer.error().kind, core::ErrorKind::invalid_argument);
+  ASSERT_TRUE(records[1].rejection);
+  EXPECT_EQ(records[1].rejection->kind, core::ErrorKind::invalid_argument);
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ std::size_t LineCutter::find_end() const {
   return text_.npos;
 }
 
-core::Result<bool> LineCutter::next(std::string& line, bool ended) {
+core::Result<bool> LineCutter::next(std::string_view& line, bool ended) {
   auto end = find_end();
   const bool has_end = end != text_.npos;
   if (!has_end) {
@@ -67,12 +67,16 @@ core::Result<bool> LineCutter::next(std::string& line, bool ended) {
   line_ = begin_;
   begin_ = searched_ = end;
   offset_ += static_cast<std::int64_t>(end - line_);
-  line.clear();
-  if (form_.start.encoding == Encoding::utf8) line.assign(raw().substr(std::min(raw().find_first_not_of('\0'), raw().size())));
-  else if (runtime::append_utf16(line, raw(), form_.start.encoding) != raw().size())
-    return core::invalid_argument("is UTF-16, but not in the line at byte " + std::to_string(at));
-  if (has_end && line.ends_with(form_.end)) line.pop_back();
-  if (line.ends_with('\r')) line.pop_back();
+  if (form_.start.encoding == Encoding::utf8) {
+    line = raw().substr(std::min(raw().find_first_not_of('\0'), raw().size()));
+  } else {
+    decoded_.clear();
+    if (runtime::append_utf16(decoded_, raw(), form_.start.encoding) != raw().size())
+      return core::invalid_argument("is UTF-16, but not in the line at byte " + std::to_string(at));
+    line = decoded_;
+  }
+  if (has_end && line.ends_with(form_.end)) line.remove_suffix(1);
+  if (line.ends_with('\r')) line.remove_suffix(1);
   return true;
 }
 

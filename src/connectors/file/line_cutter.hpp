@@ -28,9 +28,10 @@ class LineCutter {
   LineCutter(TextForm form, std::int64_t offset);
 
   void add(std::string_view bytes);
+  /// @param line  valid until the next call of add() or next()
   /// @param ended nothing more comes: the last line may lack its end
   /// @return whether there was one; invalid_argument where it is too long, or no UTF-16
-  core::Result<bool> next(std::string& line, bool ended);
+  core::Result<bool> next(std::string_view& line, bool ended);
   /// Where the last line ended in the file, and what stood there: valid until add().
   std::int64_t offset() const { return offset_; }
   std::string_view raw() const { return std::string_view(text_).substr(line_, begin_ - line_); }
@@ -39,7 +40,7 @@ class LineCutter {
   std::size_t find_end() const;
   const TextForm form_;
   std::size_t mark_left_;  ///< of the byte-order mark
-  std::string text_;
+  std::string text_, decoded_;
   std::size_t line_ = 0, begin_ = 0, searched_ = 0;
   std::int64_t offset_;
 };

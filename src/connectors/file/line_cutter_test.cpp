@@ -15,10 +15,10 @@ void expect_lines(std::string_view file, const Lines& wanted) {
     Lines lines;
     std::int64_t offset = 0;
     const auto take = [&](bool ended) {
-      for (std::string line; cutter.next(line, ended).value();) {
+      for (std::string_view line; cutter.next(line, ended).value();) {
         EXPECT_EQ(cutter.raw(), file.substr(static_cast<std::size_t>(cutter.offset()) - cutter.raw().size(), cutter.raw().size()));
         offset = cutter.offset();
-        if (!line.empty()) lines.push_back(line);
+        if (!line.empty()) lines.emplace_back(line);
       }
     };
     for (std::size_t at = 0; at < file.size(); at += piece) cutter.add(file.substr(at, piece)), take(false);
@@ -57,7 +57,7 @@ TEST(LineCutter, NamesTheByteThatIsNoText) {
   const auto file = utf16(u"one\n", true) + std::string("\x00\xDC\n\x00", 4);
   LineCutter cutter(TextForm::of(file, true), 0);
   cutter.add(file);
-  std::string line;
+  std::string_view line;
   ASSERT_TRUE(cutter.next(line, true).value());
   EXPECT_EQ(cutter.next(line, true).error().message, "is UTF-16, but not in the line at byte 8");
 }

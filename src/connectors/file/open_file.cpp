@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <boost/crc.hpp>
+#include <cerrno>
 #include <filesystem>
 #include <sstream>
 
@@ -52,6 +53,16 @@ std::string bytes_at(const OpenFile& file, std::int64_t offset, std::size_t coun
   }
   bytes.resize(size);
   return bytes;
+}
+
+std::size_t write_all(const OpenFile& file, std::string_view bytes) {
+  std::size_t written = 0;
+  while (written < bytes.size()) {
+    const auto count = ::write(file.fd(), bytes.data() + written, bytes.size() - written);
+    if (count > 0) written += static_cast<std::size_t>(count);
+    else if (count == 0 || errno != EINTR) break;
+  }
+  return written;
 }
 
 std::uint32_t checksum_of(std::string_view bytes) {

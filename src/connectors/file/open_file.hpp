@@ -35,6 +35,8 @@ std::string identity_of(const std::string& path);
 std::int64_t size_of(const OpenFile& file);
 /// As far as there are so many.
 std::string bytes_at(const OpenFile& file, std::int64_t offset, std::size_t count);
+/// @return how many bytes were written; if not all, errno says why
+std::size_t write_all(const OpenFile& file, std::string_view bytes);
 std::uint32_t checksum_of(std::string_view bytes);
 
 /// How far a source has read.

@@ -1,157 +1,190 @@
 // SPDX-License-Identifier: Apache-2.0
+// Writes batches to a topic, once and in order per key.
+//
+// Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone can retry it without
+//   duplicates; the next call waits for it. A record is rejected only if Kafka refused it in a request of its own.
+// Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
+
 #include <algorithm>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "connectors/kafka/kafka.hpp"
-#include "connectors/kafka/message.hpp"
-#include "connectors/kafka/written.hpp"
+#include "connectors/kafka/producer.hpp"
+#include "connectors/kafka/recovery.hpp"
 
 namespace flexi::connectors::kafka {
 
 using core::Result;
-using std::chrono::milliseconds;
-using Clock = std::chrono::steady_clock;
 
 namespace {
 
-constexpr milliseconds kFirstConnect{4'000}, kConnect{1'500}, kLeaveFor{500};
-/// A server's clock may be behind ours by as much.
-constexpr std::chrono::minutes kClocks{1};
+constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(1'000);  ///< the rest is for a last metadata request
+constexpr std::chrono::seconds kRefreshInterval{30}, kRefreshTimeout{1}, kLastRoundStart{2};
 
-/// An idempotent producer: what it sends again after a broken connection is there once, and in order. What became of a message it knows only as long
-/// as it lives, so after a start, and after a failure that leaves it open, the end of the topic is read for ids before older messages are sent.
-class KafkaDestination final : public Destination {
+bool is_too_large(rd_kafka_resp_err_t code) { return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE; }
+
+/// Whether the record failed only because another request had.
+bool is_consequence(rd_kafka_resp_err_t code) {
+  return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT || code == RD_KAFKA_RESP_ERR__FATAL ||
+         code == RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
+}
+
+class KafkaDestination final : public core::Destination {
  public:
-  explicit KafkaDestination(Address address) : address_(std::move(address)) {}
+  KafkaDestination(Address address, bool keep_event_times) : address_(std::move(address)), keep_event_times_(keep_event_times) {}
 
-  void deliver(std::span<Outgoing> messages) override {
-    const auto until = Clock::now() + kLongest - kLeaveFor;
-    if (auto ready = prepare(messages, until); !ready) {
-      for (auto& message : messages) message.answer = ready.error();
-      return;
+  Result<void> resume(std::string_view checkpoint) override {
+    if (auto offsets = parse_checkpoint(checkpoint)) {
+      recovery_.resume(std::move(*offsets));
+      return core::ok();
     }
-    std::vector<Outgoing*> wanted;
-    for (auto& message : messages) {
-      message.duplicate = there_.contains(message.id.str());
-      if (!message.duplicate) wanted.push_back(&message);
-    }
-    send(wanted, until);
-    if (wanted.size() < 2) return;
-    // Kafka refuses a whole batch for its size: each by itself is told which it was.
-    for (auto* message : wanted)
-      if (!message->answer && message->answer.error().kind == core::ErrorKind::invalid_argument) send({&message, 1}, until);
+    FLEXI_TRY(connect(Clock::now() + kDeliveryTimeout));
+    recovery_.start_at(ends_);
+    return core::ok();
   }
 
-  Result<std::string> look() override { return Cluster::look(address_); }
+  std::string checkpoint() const override { return format_checkpoint(recovery_.checkpoint()); }
+  std::size_t max_batch_records() const override { return kMaxBatchRecords; }
+  Result<std::string> probe() override { return Client::probe(address_); }
+
+  Result<void> deliver(const core::Delivery& delivery) override {
+    const auto started = Clock::now(), deadline = started + kDeliveryTimeout;
+    FLEXI_TRY(finish_late_round(deadline));
+    bool checked = false;
+    for (auto rest = delivery.records; !rest.empty();) {
+      if (rest.size() < delivery.records.size() && Clock::now() > started + kLastRoundStart) return core::ok();
+      if (!std::exchange(checked, true) || !producer_) {
+        FLEXI_TRY(connect(deadline));
+        FLEXI_TRY(recovery_.mark_stored(rest, *producer_, deadline));
+      }
+      FLEXI_TRY(send_round(rest, deadline));
+      while (!rest.empty() && rest.front().finished()) rest = rest.subspan(1);
+    }
+    event_times_refused_ = false;
+    recovery_.on_delivered(delivery.records, ends_);
+    return core::ok();
+  }
 
  private:
-  /// Connects, and finds out which of the messages are there already.
-  Result<void> prepare(std::span<const Outgoing> messages, Clock::time_point until) {
-    FLEXI_TRY(connect());
-    const auto oldest = std::min_element(messages.begin(), messages.end(), [](auto& a, auto& b) { return a.accepted_at < b.accepted_at; })->accepted_at;
-    if (oldest >= certain_since_) return core::ok();
-    if (!written_ || written_->since() > oldest - kClocks) written_ = std::make_unique<Written>(address_, oldest - kClocks);
-    FLEXI_TRY(const bool all, written_->read(until));
-    if (!all) return core::unavailable(address_.name + " is being read for what has arrived already");
-    there_ = written_->take_ids();
-    written_.reset();
-    certain_since_ = oldest;
-    return core::ok();
-  }
-
-  Result<void> connect() {
-    if (ready_) return core::ok();
+  Result<void> connect(Clock::time_point deadline) {
     if (!producer_) {
-      auto producer = std::make_unique<Cluster>(address_);
-      FLEXI_TRY(producer->open_producer([this](const rd_kafka_message_t& message) { delivered(message); }));
+      auto producer = std::make_unique<Producer>(address_);
+      FLEXI_TRY(producer->open());
       producer_ = std::move(producer);
+      connected_ = false;
     }
-    FLEXI_TRY(producer_->find_topic(std::exchange(patience_, kConnect)));
-    ready_ = true;
+    if (!connected_) {
+      FLEXI_TRY(ends_, producer_->refresh(deadline));
+    } else if (Clock::now() - refreshed_at_ < kRefreshInterval) {
+      return core::ok();
+    } else if (auto ends = producer_->refresh(std::min(deadline, Clock::now() + kRefreshTimeout))) {
+      ends_ = std::move(ends).value();  // finds new partitions, and keeps the checkpoint recent in those that we do not write to
+    }
+    connected_ = true;
+    refreshed_at_ = Clock::now();
     return core::ok();
   }
 
-  void send(std::span<Outgoing* const> messages, Clock::time_point until) {
-    if (auto ready = connect(); !ready) {
-      for (auto* message : messages) message->answer = ready.error();
-      return;
+  bool sends_event_time(const core::Outgoing& outgoing) const {
+    return keep_event_times_ && !event_times_refused_ && outgoing.record.event_time > core::Timestamp{};
+  }
+
+  Result<void> send_round(std::span<core::Outgoing> records, Clock::time_point deadline) {
+    round_.clear();
+    const auto now = std::chrono::system_clock::now();
+    for (auto& outgoing : records) {
+      if (outgoing.finished()) continue;
+      if (round_.size() == round_limit_ || !producer_->add(outgoing, sends_event_time(outgoing) ? outgoing.record.event_time : now)) break;
+      round_.push_back(&outgoing);
     }
-    auto late = core::deadline_exceeded(address_.name + " has not confirmed the message in time");
-    late.sent = core::Sent::maybe;
-    for (auto* message : messages) {
-      message->answer = late;
-      if (auto code = produce(*message)) message->answer = producer_->error_of(code);
+    const bool complete = producer_->wait(deadline);
+    const auto reports = producer_->reports();
+    for (std::size_t i = 0; i < reports.size(); ++i) round_[i]->stored = !reports[i].error;
+    if (complete) return end_round();
+    auto error = producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
+    error.sent = core::Sent::maybe;
+    return error;
+  }
+
+  Result<void> finish_late_round(Clock::time_point deadline) {
+    if (!producer_ || producer_->reports().empty()) return core::ok();
+    round_.clear();
+    if (!producer_->wait(deadline)) return producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
+    for (const auto& report : producer_->reports())
+      if (!report.error) recovery_.on_late_acknowledgement(report.id);
+    return end_round();
+  }
+
+  Result<void> end_round() {
+    const Producer::Report* cause = nullptr;
+    bool maybe_stored = false;
+    for (const auto& report : producer_->reports()) {
+      if (report.error) {
+        if (!cause || (is_consequence(cause->error) && !is_consequence(report.error))) cause = &report;
+        maybe_stored |= report.maybe_stored;
+      } else if (report.offset >= 0) {
+        ends_[report.partition] = report.offset + 1;
+      }
     }
-    const auto left = std::chrono::duration_cast<milliseconds>(until - Clock::now());
-    rd_kafka_flush(producer_->handle(), static_cast<int>(std::max<std::int64_t>(left.count(), 1)));
-    if (rd_kafka_outq_len(producer_->handle()) > 0) {
-      rd_kafka_purge(producer_->handle(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
-      rd_kafka_flush(producer_->handle(), static_cast<int>(kLeaveFor.count()));
+    if (!cause) {
+      producer_->end_round();
+      round_limit_ = std::min(round_limit_ * 2, kMaxBatchRecords);
+      return core::ok();
     }
-    const auto failed = [](const Outgoing* message) { return !message->answer; };
-    if (std::none_of(messages.begin(), messages.end(), failed)) return;
-    // Its numbers have a gap now.
+    auto result = handle_failure(*cause);
+    if (!result && maybe_stored) result.error().sent = core::Sent::maybe;
+    if (!result || maybe_stored) recovery_.on_unknown_outcome();
     producer_.reset();
-    ready_ = false;
-    const auto open = [](const Outgoing* message) { return !message->answer && message->answer.error().sent == core::Sent::maybe; };
-    if (std::any_of(messages.begin(), messages.end(), open)) certain_since_ = std::chrono::system_clock::now();
+    return result;
   }
 
-  rd_kafka_resp_err_t produce(Outgoing& message) {
-    const auto& content = message.content;
-    std::vector<rd_kafka_vu_t> fields;
-    const auto field = [&fields](rd_kafka_vtype_t type) -> auto& { return fields.emplace_back(rd_kafka_vu_t{.vtype = type, .u = {}}).u; };
-    const auto bytes = [&field](rd_kafka_vtype_t type, const std::string& text) { field(type).mem = {const_cast<char*>(text.data()), text.size()}; };
-    const auto header = [&field](const char* name, const std::string& value) {
-      field(RD_KAFKA_VTYPE_HEADER).header = {name, value.data(), static_cast<ssize_t>(value.size())};
-    };
-    field(RD_KAFKA_VTYPE_TOPIC).cstr = address_.topic.c_str();
-    field(RD_KAFKA_VTYPE_MSGFLAGS).i = RD_KAFKA_MSG_F_COPY;
-    field(RD_KAFKA_VTYPE_OPAQUE).ptr = &message;
-    bytes(RD_KAFKA_VTYPE_VALUE, content.bytes);
-    if (!content.key.empty()) bytes(RD_KAFKA_VTYPE_KEY, content.key);
-    header(kIdHeader, message.id.str());
-    if (!content.type.empty()) header(kTypeHeader, content.type);
-    for (auto& [name, value] : content.headers)
-      if (name != kIdHeader) header(name.c_str(), value);
-    auto* error = rd_kafka_produceva(producer_->handle(), fields.data(), fields.size());
-    if (!error) return RD_KAFKA_RESP_ERR_NO_ERROR;
-    const auto code = rd_kafka_error_code(error);
-    rd_kafka_error_destroy(error);
-    return code;
-  }
+  /// Kafka refuses a request as a whole. Unless it held a single record, the records are sent again in smaller requests.
+  /// @return an Error if the failure concerns the destination
+  Result<void> handle_failure(const Producer::Report& cause) {
+    auto& client = producer_->client();
+    if (cause.error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP && !std::exchange(event_times_refused_, true)) return core::ok();
+    if (!is_too_large(cause.error) && cause.error != RD_KAFKA_RESP_ERR_INVALID_RECORD) return client.error_of(cause.error);
 
-  void delivered(const rd_kafka_message_t& message) {
-    auto& answer = static_cast<Outgoing*>(message._private)->answer;
-    if (!message.err) {
-      answer = core::ok();
-    } else if (message.err != RD_KAFKA_RESP_ERR__PURGE_INFLIGHT) {
-      auto error = producer_->error_of(message.err);
-      const bool refused = error.kind != core::ErrorKind::unavailable;
-      if (!refused && rd_kafka_message_status(&message) != RD_KAFKA_MSG_STATUS_NOT_PERSISTED) error.sent = core::Sent::maybe;
-      answer = std::move(error);
+    const auto reports = producer_->reports();
+    const auto request_limit = client.number("batch.size");
+    std::size_t refused = 0, bytes = 0, shared_request_bytes = 0;
+    for (const auto& report : reports) {
+      if (report.partition != cause.partition || report.error != cause.error) continue;
+      bytes += report.bytes;
+      if (++refused > 1 && bytes <= request_limit) shared_request_bytes = bytes;
     }
+    if (refused == 1 && !round_.empty()) round_[static_cast<std::size_t>(&cause - reports.data())]->reject(client.error_of(cause.error));
+    // The topic's limit is learnt by trial, because reading its configuration requires a further permission.
+    if (is_too_large(cause.error) && shared_request_bytes > 0) address_.properties["batch.size"] = std::to_string(shared_request_bytes / 2);
+    else round_limit_ = 1;
+    return core::ok();
   }
 
-  const Address address_;
-  std::unique_ptr<Cluster> producer_;
-  milliseconds patience_ = kFirstConnect;  ///< a server may take its time for a first login, and what waits keeps its order meanwhile
-  bool ready_ = false;  ///< the producer has found the topic
-  core::Timestamp certain_since_ = std::chrono::system_clock::now();  ///< of what was accepted since, `there_` has all that the topic has
-  Written::Ids there_;
-  std::unique_ptr<Written> written_;  ///< while it is read
+  Address address_;
+  const bool keep_event_times_;
+  Recovery recovery_;
+  std::unique_ptr<Producer> producer_;
+  bool connected_ = false;  ///< the producer has found the topic
+  Clock::time_point refreshed_at_{};
+  Offsets ends_;                        ///< after the last acknowledged record of each partition
+  std::vector<core::Outgoing*> round_;  ///< parallel to Producer::reports(); empty for a round of an earlier call
+  std::size_t round_limit_ = kMaxBatchRecords;
+  bool event_times_refused_ = false;  ///< the rest of this batch gets the current time
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to) {
-  LoginOptions options;
-  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  FLEXI_TRY(auto address, address_of(to, options));
-  // Keys go to the partition that Java's producers choose. The server says how large a message may be.
-  return std::unique_ptr<Destination>(std::make_unique<KafkaDestination>(address.with({{"enable.idempotence", "true"},
-                                                                                       {"partitioner", "murmur2_random"},
-                                                                                       {"message.max.bytes", "100000000"}})));
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  std::string compression = "none", timestamp = "source";
+  FLEXI_TRY(auto address, Address::parse(to, [&](runtime::OptionVisitor& v) {
+              v.field("compression", compression, "How requests are compressed", {.one_of = "none, gzip, snappy, lz4, zstd"});
+              v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source", {.one_of = "source, now"});
+            }));
+  address.properties["compression.codec"] = compression;
+  address.properties["isolation.level"] = "read_uncommitted";  // our records may follow another producer's open transaction
+  return std::unique_ptr<core::Destination>(std::make_unique<KafkaDestination>(std::move(address), timestamp == "source"));
 }
 
 }  // namespace flexi::connectors::kafka

@@ -3,6 +3,6 @@
 
 namespace flexi::connectors::kafka {
 
-const EndpointKind kKind{.schemes = {"kafka", "kafkas"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{.schemes = {"kafka", "kafkas"}, .source = make_source, .destination = make_destination};
 
 }  // namespace flexi::connectors::kafka

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "connectors/endpoint_kind.hpp"
+#include <memory>
+
+#include "connectors/connector.hpp"
 
 namespace flexi::connectors::kafka {
 
-/// "kafka://one:9092,two:9092/orders?group=erp": a topic. "kafkas://" is over TLS.
-extern const EndpointKind kKind;
+/// A topic: "kafka://one:9092,two:9092/orders?group=erp". "kafkas://" uses TLS.
+extern const Connector kConnector;
 
-core::Result<std::unique_ptr<Source>> make_source(const Endpoint& from);
-core::Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to);
+core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
+core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
 
 }  // namespace flexi::connectors::kafka

@@ -4,17 +4,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-
-#include "connectors/kafka/cluster.hpp"
+#include "connectors/kafka/recovery.hpp"
 
 namespace flexi::connectors::kafka {
 namespace {
 
-std::string setting(const std::string& url, std::string_view name, LoginOptions options = {}) {
-  const auto address = address_of(Endpoint::parse(url).value(), options).value();
-  const auto found = std::find_if(address.settings.begin(), address.settings.end(), [name](auto& one) { return one.first == name; });
-  return found == address.settings.end() ? "" : found->second;
+using drivers::Endpoint;
+
+std::string setting(const std::string& url, const std::string& name) {
+  return Address::parse(Endpoint::parse(url).value(), [](runtime::OptionVisitor&) {}).value().properties[name];
 }
 
 std::string refusal(const std::string& url) {
@@ -36,7 +34,7 @@ TEST(KafkaEndpoint, LogsIn) {
   EXPECT_EQ(setting(url, "security.protocol"), "sasl_ssl");
   EXPECT_EQ(setting(url, "sasl.password"), "pass@word");
   EXPECT_EQ(setting(url, "sasl.mechanism"), "PLAIN");
-  EXPECT_EQ(setting(url, "sasl.mechanism", {.sasl = "scram-sha-512"}), "SCRAM-SHA-512");
+  EXPECT_EQ(setting(url + "?sasl=scram-sha-512", "sasl.mechanism"), "SCRAM-SHA-512");
 }
 
 TEST(KafkaEndpoint, SaysWhatIsWrong) {
@@ -49,7 +47,7 @@ TEST(KafkaEndpoint, SaysWhatIsWrong) {
 }
 
 TEST(KafkaEndpoint, RefusesWhatCanNeverWork) {
-  const Cluster cluster({.name = "kafka://one/orders", .topic = "orders"});
+  const Client client({.name = "kafka://one/orders", .topic = "orders"});
   using Kind = core::ErrorKind;
   const std::pair<rd_kafka_resp_err_t, Kind> kinds[] = {
       {RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE, Kind::invalid_argument},
@@ -58,7 +56,45 @@ TEST(KafkaEndpoint, RefusesWhatCanNeverWork) {
       {RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, Kind::not_found},
       {RD_KAFKA_RESP_ERR__TRANSPORT, Kind::unavailable},
       {RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS, Kind::unavailable}};
-  for (auto [code, kind] : kinds) EXPECT_EQ(cluster.error_of(code).kind, kind) << code;
+  for (auto [code, kind] : kinds) EXPECT_EQ(client.error_of(code).kind, kind) << code;
+}
+
+TEST(KafkaEndpoint, PassesPropertiesThroughUnlessTheyBreakAGuarantee) {
+  EXPECT_EQ(setting("kafka://one/orders?rdkafka.client.id=erp", "client.id"), "erp");
+  EXPECT_EQ(setting("kafkas://one/orders?sasl=oauthbearer", "security.protocol"), "sasl_ssl");
+  for (const std::string property : {"acks=1", "topic.request.required.acks=0", "enable.auto.commit=true", "group.id=erp"})
+    EXPECT_THAT(refusal("kafka://one/orders?rdkafka." + property), testing::HasSubstr("cannot be set"));
+  EXPECT_THAT(refusal("kafka://one/orders?rdkafka.partition.assignment.strategy=cooperative-sticky"), testing::HasSubstr("range or roundrobin"));
+  EXPECT_THAT(refusal("kafka://one/orders?rdkafka.lingr.ms=5"), testing::HasSubstr("lingr.ms"));
+}
+
+TEST(KafkaRecovery, CheckpointFormat) {
+  const Offsets offsets{{0, 5'000'000'000}, {12, 0}};
+  EXPECT_EQ(format_checkpoint(offsets), "0:5000000000 12:0");
+  EXPECT_EQ(parse_checkpoint("0:5000000000 12:0"), offsets);
+  for (const auto* text : {"", "0", "0:1 1:", "0-1", "0:1 x"}) EXPECT_FALSE(parse_checkpoint(text)) << text;
+}
+
+TEST(KafkaRecovery, HoldsTheCheckpointUntilAnInterruptedBatchHasPassed) {
+  const Offsets before{{0, 10}}, after{{0, 20}};
+  std::vector<core::Outgoing> half_batch(kMaxBatchRecords / 2);
+  Recovery recovery;
+  recovery.resume(before);
+  recovery.on_delivered(half_batch, after);
+  EXPECT_EQ(recovery.checkpoint(), before);
+  recovery.on_delivered(half_batch, after);
+  EXPECT_EQ(recovery.checkpoint(), after);
+
+  recovery.resume(before);
+  half_batch.back().accepted_at = std::chrono::system_clock::now() + std::chrono::seconds(1);
+  recovery.on_delivered(half_batch, after);
+  EXPECT_EQ(recovery.checkpoint(), after);
+}
+
+TEST(KafkaRecovery, ShortPartitionsLeaveTheirShareOfAScan) {
+  const Offsets starts{{0, 0}, {1, 5}, {2, 0}}, ends{{0, 1000}, {1, 5}, {2, 10}};
+  EXPECT_EQ(limit_to_newest(starts, ends, 100), (Offsets{{0, 910}, {1, 5}, {2, 0}}));
+  EXPECT_EQ(limit_to_newest(starts, ends, 1010), starts);
 }
 
 }  // namespace

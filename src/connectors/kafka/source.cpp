@@ -1,193 +1,239 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-#include <deque>
-#include <map>
+// A member of a consumer group.
+//
+// Invariants: Kafka holds the position, and is at most Intake::kMaxUnacknowledged records behind the intake. Rebalances are handled between
+//   batches, so no record is added after its partition was given up.
+// Format: the dedup key is "PARTITION OFFSET TIMESTAMP"; the timestamp distinguishes the records of a recreated topic. There is no checkpoint.
+// Recovery: reading resumes at the group's offsets, and the intake drops the redeliveries.
 
-#include "connectors/kafka/cluster.hpp"
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "connectors/kafka/consumer.hpp"
+#include "connectors/kafka/group_offsets.hpp"
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/message.hpp"
 
 namespace flexi::connectors::kafka {
 
 using core::Result;
-using std::chrono::milliseconds;
-using Clock = std::chrono::steady_clock;
 
 namespace {
 
-constexpr milliseconds kLook{500}, kAnswer{5'000}, kCommitEvery{250}, kSettle{5'000}, kLookForTopic{5'000};
+constexpr std::chrono::milliseconds kCommitInterval{250}, kTopicCheckInterval{5'000}, kJoinTimeout{5'000}, kGroupTimeout{3'000};
 
-struct SourceOptions : LoginOptions {
-  std::string group, begin = "earliest";
-
-  void describe(runtime::OptionVisitor& v) {
-    LoginOptions::describe(v);
-    v.field("group", group, "The consumer group: each message goes to one member of it", {.never_empty = true});
-    v.field("begin", begin, "Where a group begins that has read nothing yet", {.one_of = "earliest, latest"});
-  }
-};
-
-class KafkaSource final : public Source {
+/// One run of the source.
+class GroupMember {
  public:
-  KafkaSource(Address address, bool from_end) : address_(std::move(address)), from_end_(from_end) {}
+  /// @param latest_below partitions with a lower number start at their end if the group has no offset for them; kept from run to run
+  GroupMember(const Address& address, core::Intake& intake, std::int32_t& latest_below)
+      : intake_(intake), latest_below_(latest_below), consumer_(address), client_(consumer_.client()), group_(client_) {}
 
-  Result<void> run(Intake& intake) override {
-    Cluster cluster(address_);
-    given_.clear(), due_.clear(), committed_.clear(), answered_ = 0;
-    FLEXI_TRY(cluster.open_consumer([&](rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions) {
-      const bool ours = what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
-      if (ours) begin(cluster, *partitions);
-      else give_up(cluster, intake);
-      rd_kafka_assign(cluster.handle(), ours ? partitions : nullptr);
-    }));
-    FLEXI_TRY(connect(cluster, intake));
-    if (intake.stopping()) return core::ok();
-    intake.connected();
-    const auto topic = Cluster::new_partitions();
-    rd_kafka_topic_partition_list_add(topic.get(), address_.topic.c_str(), RD_KAFKA_PARTITION_UA);
-    if (auto code = rd_kafka_subscribe(cluster.handle(), topic.get())) return cluster.error_of(code);
-    auto result = read(cluster, intake);
-    rd_kafka_consumer_close(cluster.handle());  // gives the partitions up, too
+  Result<void> run() {
+    FLEXI_TRY(consumer_.open({.rebalanced = [this](const auto* assigned) { on_rebalance(assigned); }}));
+    FLEXI_TRY(wait_for_topic());
+    const auto subscription = client_.list_of({{RD_KAFKA_PARTITION_UA, RD_KAFKA_OFFSET_INVALID}});
+    if (auto code = rd_kafka_subscribe(client_.handle(), subscription.get())) return client_.error_of(code);
+    intake_.report_connected();
+    auto result = read();
+    release_partitions();
+    if (assignment_ || revoked_) consumer_.unassign();
     return result;
   }
 
-  Result<std::string> look() override { return Cluster::look(address_); }
-
  private:
-  struct Given {
-    std::int32_t partition;
-    std::int64_t offset;
-  };
-  using Offsets = std::map<std::int32_t, std::int64_t>;  ///< by partition: the next to be read
-
-  Result<void> connect(Cluster& cluster, const Intake& intake) const {
-    for (const auto until = Clock::now() + kAnswer;;) {
-      auto found = cluster.find_topic(kLook);
-      if (found || intake.stopping()) return core::ok();
-      if (found.error().kind != core::ErrorKind::unavailable || Clock::now() >= until) return found.error();
+  Result<void> wait_for_topic() {
+    for (const auto deadline = Clock::now() + kJoinTimeout;;) {
+      const auto count = client_.partition_count(Clock::now() + kCommitInterval);
+      if (count) {
+        latest_below_ = std::min(latest_below_, count.value());  // partitions added later hold only new records
+        return core::ok();
+      }
+      if (count.error().kind != core::ErrorKind::unavailable || intake_.stopping() || Clock::now() >= deadline) return count.error();
     }
   }
 
-  Result<void> read(Cluster& cluster, Intake& intake) {
-    auto committed_at = Clock::now(), looked_at = committed_at;
-    while (!intake.stopping()) {
-      const Message message(rd_kafka_consumer_poll(cluster.handle(), static_cast<int>((given_.empty() ? kLook : kCommitEvery).count())));
-      if (message && message->err) {
-        auto error = cluster.error_of(message->err);
-        if (error.kind != core::ErrorKind::unavailable) return error;
-      } else if (message) {
-        given_.push_back({message->partition, message->offset});
-        if (!intake.give({.content = content_of(*message), .place = place_of(*message), .order = static_cast<std::uint64_t>(message->offset)})) {
-          given_.pop_back();
-          return core::ok();
-        }
+  Result<void> read() {
+    while (!intake_.stopping()) {
+      const auto room = core::Intake::kMaxUnacknowledged - unacknowledged();
+      if (const auto limit = std::min(intake_.capacity(), room)) {
+        FLEXI_TRY(read_batch(limit));
+      } else if (const auto committed = intake_.committed_count(); committed < added_) {
+        intake_.wait_committed(committed + 1, kCommitInterval);
+      } else if (room > 0) {
+        intake_.sleep(std::chrono::milliseconds(20));
       }
-      if (cluster.was_lost()) {
-        FLEXI_TRY(connect(cluster, intake));
+      FLEXI_TRY(finish_rebalance());
+      if (client_.was_disconnected()) {
+        FLEXI_TRY(wait_for_topic());
       }
-      const auto now = Clock::now();
-      if (now - committed_at < kCommitEvery) continue;
-      committed_at = now;
-      note_taken(intake);
-      if (due_.empty() && now - looked_at < kLookForTopic) continue;
-      looked_at = now;
-      if (was_made_anew(cluster)) {
-        forget();
-        from_end_ = false;
-        return core::unavailable(address_.name + " has been made anew, and is read from its beginning");
-      }
-      commit(cluster);
+      FLEXI_TRY(commit_if_due());
     }
     return core::ok();
   }
 
-  /// Offsets begin again in a topic that is made anew; the time stamp tells its messages from those that were there.
-  static std::string place_of(const rd_kafka_message_t& message) {
-    rd_kafka_timestamp_type_t kind{};
-    const auto time = rd_kafka_message_timestamp(&message, &kind);
-    return std::to_string(message.partition) + " " + std::to_string(message.offset) + " " + std::to_string(time);
-  }
-
-  void note_taken(const Intake& intake) {
-    for (const auto taken = intake.taken(); answered_ < taken && !given_.empty(); ++answered_, given_.pop_front())
-      if (given_.front().partition >= 0) due_[given_.front().partition] = given_.front().offset + 1;
-  }
-
-  /// Kafka forgets a group's offsets with the topic. A consumer that went on in the new one would leave out what stands before its old place.
-  bool was_made_anew(Cluster& cluster) const {
-    const auto offsets = list(committed_);
-    if (committed_.empty() || rd_kafka_committed(cluster.handle(), offsets.get(), static_cast<int>(kLook.count()))) return false;
-    return std::any_of(offsets->elems, offsets->elems + offsets->cnt, [](auto& one) { return !one.err && one.offset == RD_KAFKA_OFFSET_INVALID; });
-  }
-
-  void commit(Cluster& cluster) {
-    if (due_.empty() || rd_kafka_commit(cluster.handle(), list(due_).get(), false)) return;
-    for (auto [partition, offset] : due_) committed_[partition] = offset;
-    due_.clear();
-  }
-
-  /// Where the group stopped. One that has read nothing yet says at once where it begins: it is there again after a crash, and shows whether the
-  /// topic is still the same.
-  void begin(Cluster& cluster, rd_kafka_topic_partition_list_t& partitions) {
-    constexpr auto kPatience = static_cast<int>(kAnswer.count());
-    if (rd_kafka_committed(cluster.handle(), &partitions, kPatience)) return;
-    for (auto* one = partitions.elems; one != partitions.elems + partitions.cnt; ++one) {
-      if (one->offset >= 0) {
-        committed_[one->partition] = one->offset;
-        continue;
+  Result<void> read_batch(std::size_t limit) {
+    const auto end = added_ + limit;
+    needs_dedup_keys_ = intake_.needs_dedup_keys();
+    bool full = false;
+    for (auto timeout = kCommitInterval; !full && added_ < end; timeout = {}) {
+      const auto messages = consumer_.fetch(end - added_, timeout);
+      if (messages.empty()) break;
+      for (const auto* message : messages) {
+        if (message->err) {
+          FLEXI_TRY(on_event(*message));
+        } else if (!add(*message)) {
+          full = true;
+        }
       }
-      std::int64_t first = 0, end = 0;
-      one->offset = from_end_ ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
-      if (rd_kafka_query_watermark_offsets(cluster.handle(), one->topic, one->partition, &first, &end, kPatience)) continue;
-      due_[one->partition] = one->offset = from_end_ ? end : first;
     }
-    commit(cluster);
+    if (added_ + limit == end || intake_.push()) group_.stage(std::exchange(advanced_, {}), added_);
+    return core::ok();
   }
 
-  /// Others get the partitions: they go on behind what was taken.
-  void give_up(Cluster& cluster, Intake& intake) {
-    if (!rd_kafka_assignment_lost(cluster.handle())) {
-      intake.settle(kSettle);
-      note_taken(intake);
-      if (!was_made_anew(cluster)) commit(cluster);
+  bool add(const rd_kafka_message_t& message) {
+    advance(message.partition, message.offset, message.offset + 1);
+    const auto partition = std::to_string(message.partition);
+    std::string dedup_key;
+    if (needs_dedup_keys_) dedup_key = partition + " " + std::to_string(message.offset) + " " + std::to_string(rd_kafka_message_timestamp(&message, nullptr));
+    ++added_;
+    return intake_.add(record_of(message, headers_), {.partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key});
+  }
+
+  Result<void> on_event(const rd_kafka_message_t& event) {
+    if (event.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      // Moves past transaction markers, which would count as lost records once retention removes them.
+      if (event.offset > next_[event.partition]) advance(event.partition, event.offset, event.offset);
+      return core::ok();
     }
-    forget();
+    auto error = client_.error_of(event.err);
+    if (error.kind != core::ErrorKind::unavailable || event.err == RD_KAFKA_RESP_ERR__FATAL) return error;
+    return core::ok();  // librdkafka retries
   }
 
-  void forget() {
-    for (auto& given : given_) given.partition = -1;
-    due_.clear(), committed_.clear();
+  void advance(std::int32_t partition, std::int64_t reached, std::int64_t next) {
+    const auto expected = std::exchange(next_[partition], next);
+    advanced_[partition] = next;
+    if (reached <= expected) return;
+    // Compaction and transactions leave gaps too, but do not move the start of the log.
+    std::int64_t start = 0, end = 0;
+    if (rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end) || start <= expected) return;
+    const auto resumed = std::min(start, reached);
+    intake_.report_lost(static_cast<std::uint64_t>(resumed - expected),
+                        "Kafka removed offsets " + std::to_string(expected) + " to " + std::to_string(resumed - 1) + " of partition " +
+                            std::to_string(partition) + ": raise the topic's retention");
   }
 
-  Cluster::Partitions list(const Offsets& offsets) const {
-    auto all = Cluster::new_partitions();
-    for (auto [partition, offset] : offsets) rd_kafka_topic_partition_list_add(all.get(), address_.topic.c_str(), partition)->offset = offset;
-    return all;
+  std::size_t unacknowledged() const { return added_ - group_.acknowledged_count(); }
+
+  Result<void> commit_if_due() {
+    const bool urgent = unacknowledged() >= core::Intake::kMaxUnacknowledged * 3 / 4;
+    if (!urgent && Clock::now() - committed_at_ < (group_.has_staged() ? kCommitInterval : kTopicCheckInterval)) return core::ok();
+    auto result = commit();
+    // Reading continues through a change of coordinator or a rebalance, as long as the redeliveries would be recognised.
+    if (!result && result.error().kind == core::ErrorKind::unavailable && unacknowledged() < core::Intake::kMaxUnacknowledged) return core::ok();
+    return result;
   }
 
+  Result<void> commit() {
+    auto result = group_.commit(intake_.committed_count(), Clock::now() + kGroupTimeout);
+    committed_at_ = Clock::now();
+    if (!result && result.error().kind == core::ErrorKind::conflict) latest_below_ = 0;
+    return result;
+  }
+
+  void on_rebalance(const rd_kafka_topic_partition_list_t* assigned) {
+    revoked_ = !assigned;
+    assignment_.reset();
+    if (assigned) {
+      assignment_.emplace();
+      for (const auto& element : elements_of(*assigned)) assignment_->emplace(element.partition, RD_KAFKA_OFFSET_INVALID);
+    }
+    consumer_.interrupt();
+  }
+
+  Result<void> finish_rebalance() {
+    if (std::exchange(revoked_, false)) {
+      release_partitions();
+      consumer_.unassign();
+    }
+    if (!assignment_) return core::ok();
+    FLEXI_TRY(take_partitions(*assignment_));
+    assignment_.reset();
+    return core::ok();
+  }
+
+  /// A new group commits its starting offsets at once, so that they survive a crash and a recreated topic can be detected.
+  Result<void> take_partitions(const Offsets& partitions) {
+    const auto deadline = Clock::now() + kJoinTimeout;
+    FLEXI_TRY(auto stored, group_.load(partitions, deadline));
+    Offsets from_end, from_start;
+    for (const auto& entry : stored)
+      if (entry.second < 0) (entry.first < latest_below_ ? from_end : from_start).insert(entry);
+    FLEXI_TRY(auto start, client_.offsets_at(from_start, RD_KAFKA_OFFSET_BEGINNING, deadline));
+    FLEXI_TRY(auto ends, client_.offsets_at(from_end, RD_KAFKA_OFFSET_END, deadline));
+    start.merge(ends);
+    group_.stage(start, added_);
+    committed_at_ = {};
+    start.merge(stored);
+    next_ = std::move(start);
+    return consumer_.assign(next_);
+  }
+
+  void release_partitions() {
+    if (!rd_kafka_assignment_lost(client_.handle()) && (group_.has_staged() || !intake_.stopping())) {
+      intake_.flush(kGroupTimeout);
+      static_cast<void>(commit());  // if it fails, the next owner reads these records again
+    }
+    group_.release();
+  }
+
+  core::Intake& intake_;
+  std::int32_t& latest_below_;
+  Consumer consumer_;
+  Client& client_;
+  GroupOffsets group_;
+  std::optional<Offsets> assignment_;  ///< offered by the group and not yet taken
+  bool revoked_ = false;
+  Offsets next_;      ///< the next offset to read in each assigned partition
+  Offsets advanced_;  ///< the entries of `next_` that the open batch has changed
+  std::uint64_t added_ = 0;
+  Clock::time_point committed_at_{};
+  bool needs_dedup_keys_ = false;
+  std::string headers_;
+};
+
+class KafkaSource final : public core::Source {
+ public:
+  KafkaSource(Address address, bool from_end) : address_(std::move(address)), latest_below_(from_end ? std::numeric_limits<std::int32_t>::max() : 0) {}
+
+  Result<void> run(core::Intake& intake) override {
+    auto result = GroupMember(address_, intake, latest_below_).run();
+    if (intake.stopping()) return core::ok();
+    return result;
+  }
+  bool redelivers() const override { return true; }
+  Result<std::string> probe() override { return Client::probe(address_); }
+
+ private:
   const Address address_;
-  bool from_end_;               ///< where a group begins that has read nothing yet
-  std::deque<Given> given_;     ///< not taken yet; without a partition: that is no longer ours
-  std::uint64_t answered_ = 0;  ///< how many were
-  Offsets due_, committed_;     ///< of the partitions that are ours
+  std::int32_t latest_below_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> make_source(const Endpoint& from) {
-  SourceOptions options;
-  options.group = from.reader;
-  FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  FLEXI_TRY(auto address, address_of(from, options));
-  // A member that was killed holds its partitions for the time-out of its session: the shortest that servers allow by default.
-  return std::unique_ptr<Source>(std::make_unique<KafkaSource>(address.with({{"group.id", options.group},
-                                                                             {"auto.offset.reset", "earliest"},
-                                                                             {"enable.auto.commit", "false"},
-                                                                             {"enable.auto.offset.store", "false"},
-                                                                             {"session.timeout.ms", "6000"},
-                                                                             {"heartbeat.interval.ms", "2000"},
-                                                                             {"queued.max.messages.kbytes", "16384"}}),
-                                                               options.begin == "latest"));
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
+  std::string group = from.reader, begin = "earliest";
+  FLEXI_TRY(auto address, Address::parse(from, [&](runtime::OptionVisitor& v) {
+              v.field("group", group, "The consumer group: each message goes to one of its members", {.never_empty = true});
+              v.field("begin", begin, "Where a group without offsets starts", {.one_of = "earliest, latest"});
+            }));
+  // A killed member keeps its partitions until its session expires. This is the shortest timeout that brokers allow by default.
+  address = address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
+  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), begin == "latest"));
 }
 
 }  // namespace flexi::connectors::kafka

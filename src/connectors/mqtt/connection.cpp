@@ -27,6 +27,7 @@ namespace {
 constexpr milliseconds kConnectTimeout{1'000}, kStep{100};
 constexpr std::chrono::seconds kAnswer{4};
 constexpr int kKeepAliveSeconds = 60, kMostUnderWay = 1'000, kMostPacketsAtOnce = 1'000;
+constexpr int kSessionPresent = 1;  ///< a flag of CONNACK
 
 core::awaitable<void> knock(asio::io_context& context, std::string host, std::string& failure) {
   const auto authority = runtime::net::parse_authority(host, 0).value();
@@ -95,13 +96,10 @@ Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::
   return core::unavailable(server.name + " can't be reached: " + reasons);
 }
 
-Result<std::string> Connection::look(Server server) {
-  class Deaf final : public Listener {
-    void on_message(const mosquitto_message&, const mosquitto_property*) override {}
-    void on_published(int, int) override {}
-  } deaf;
+Result<std::string> Connection::probe(Server server) {
+  Listener ignored;
   server.client_id.clear();
-  FLEXI_TRY(open(server, std::chrono::seconds(0), deaf, Clock::now() + kAnswer));
+  FLEXI_TRY(open(server, std::chrono::seconds(0), ignored, Clock::now() + kAnswer));
   return std::string();
 }
 
@@ -157,17 +155,18 @@ Result<void> Connection::use_tls() {
 
 void Connection::set_callbacks() {
   auto* client = client_.get();
-  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int, const mosquitto_property*) {
-    if (reason == 0) of(connection).connected_ = true;
+  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int flags, const mosquitto_property*) {
+    of(connection).connected_ = reason == 0;
+    if (reason == 0) of(connection).listener_.on_connected((flags & kSessionPresent) != 0);
     else of(connection).refused_ = refusal(of(connection).server_.name, reason);
   });
   mosquitto_disconnect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, const mosquitto_property*) {
     if (reason >= MQTT_RC_UNSPECIFIED && !of(connection).refused_) of(connection).refused_ = refusal(of(connection).server_.name, reason);
   });
   mosquitto_subscribe_v5_callback_set(client, [](mosquitto*, void* connection, int, int count, const int* granted, const mosquitto_property*) {
-    of(connection).subscribed_ = true;
-    if (count > 0 && granted[0] >= MQTT_RC_UNSPECIFIED)
-      of(connection).refused_ = refusal(of(connection).server_.name, granted[0] == MQTT_RC_UNSPECIFIED ? MQTT_RC_NOT_AUTHORIZED : granted[0]);
+    if (count < 1) return;
+    if (granted[0] < MQTT_RC_UNSPECIFIED) of(connection).listener_.on_subscribed(granted[0]);
+    else of(connection).refused_ = refusal(of(connection).server_.name, granted[0] == MQTT_RC_UNSPECIFIED ? MQTT_RC_NOT_AUTHORIZED : granted[0]);
   });
   mosquitto_message_v5_callback_set(client, [](mosquitto*, void* connection, const mosquitto_message* message, const mosquitto_property* properties) {
     of(connection).listener_.on_message(*message, properties);
@@ -212,17 +211,18 @@ Result<void> Connection::write() {
   return check(mosquitto_loop_write(client_.get(), 1));
 }
 
-Result<int> Connection::publish(const Content& content, bool retain) {
+Result<int> Connection::publish(const core::Record& record, bool retain) {
   Properties properties;
   if (server_.version_5) {
-    FLEXI_TRY(properties, properties_of(content));
+    FLEXI_TRY(properties, properties_of(record));
   }
+  const auto value = record.value_bytes();
   int number = 0;
-  const auto error = mosquitto_publish_v5(client_.get(), &number, server_.topic.c_str(), static_cast<int>(content.bytes.size()), content.bytes.data(), 1,
-                                          retain, properties.get());
-  if (error == MOSQ_ERR_OVERSIZE_PACKET || error == MOSQ_ERR_PAYLOAD_SIZE || error == MOSQ_ERR_QOS_NOT_SUPPORTED)
-    return core::invalid_argument(server_.name + ": " + mosquitto_strerror(error));
-  FLEXI_TRY(check(error));
+  const auto error =
+      mosquitto_publish_v5(client_.get(), &number, server_.topic.c_str(), static_cast<int>(value.size()), value.data(), 1, retain, properties.get());
+  if (error == MOSQ_ERR_OVERSIZE_PACKET || error == MOSQ_ERR_PAYLOAD_SIZE) return core::invalid_argument(server_.name + ": " + mosquitto_strerror(error));
+  if (error == MOSQ_ERR_QOS_NOT_SUPPORTED) return core::unavailable(server_.name + ": the server does not allow QoS 1 (raise its maximum QoS)");
+  if (error != MOSQ_ERR_SUCCESS) return core::unavailable(check(error).error().message);
   return number;
 }
 

@@ -19,9 +19,11 @@ core::Error refusal(const std::string& name, int reason);
 class Listener {
  public:
   virtual ~Listener() = default;
-  virtual void on_message(const mosquitto_message& message, const mosquitto_property* properties) = 0;
-  /// The server has, or has refused, what was published under this number.
-  virtual void on_published(int number, int reason) = 0;
+  virtual void on_connected(bool /*session_present*/) {}
+  virtual void on_subscribed(int /*granted_qos*/) {}
+  virtual void on_message(const mosquitto_message& /*message*/, const mosquitto_property* /*properties*/) {}
+  /// The server has accepted or refused a published message.
+  virtual void on_published(int /*packet_id*/, int /*reason*/) {}
 };
 
 /// One connection, which is not made again. The library queues the acknowledgement of a message before it hands the message over, and sends
@@ -35,14 +37,12 @@ class Connection {
   /// @return unavailable with each host and why, permission_denied where the login is refused
   static core::Result<std::unique_ptr<Connection>> open(const Server& server, std::chrono::seconds keep, Listener& listener, Clock::time_point until);
   ~Connection();
-  /// Source::look(): as a client without a name, for ours belongs to the process that reads.
-  static core::Result<std::string> look(Server server);
+  /// Connects without a client id, so that a running source keeps its session.
+  static core::Result<std::string> probe(Server server);
 
-  /// Queues it. @return invalid_argument where it can't be sent; its number else
-  core::Result<int> publish(const Content& content, bool retain);
+  /// Queues a message. @return its packet id; invalid_argument if this record can never be sent
+  core::Result<int> publish(const core::Record& record, bool retain);
   core::Result<void> subscribe();
-  /// The server has answered subscribe().
-  bool subscribed() const { return subscribed_; }
 
   /// Waits until something comes, and hands over what is there.
   /// @return unavailable where the connection has ended
@@ -65,7 +65,7 @@ class Connection {
   const Server& server_;
   Listener& listener_;
   std::unique_ptr<mosquitto, Destroy> client_;
-  bool connected_ = false, subscribed_ = false;
+  bool connected_ = false;
   std::optional<core::Error> refused_{};  ///< what the server said against us
   std::string complaint_{};               ///< the library's, of TLS
 };

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <map>
+// Publishes with QoS 1, at least once. Every connection is a clean session, so only the pipeline resends records.
+// A record counts as stored once it and all before it are acknowledged.
+
+#include <algorithm>
+#include <deque>
 
 #include "connectors/mqtt/connection.hpp"
 #include "connectors/mqtt/mqtt.hpp"
@@ -11,79 +15,111 @@ using Clock = Connection::Clock;
 
 namespace {
 
-constexpr std::chrono::milliseconds kWait{100};
+constexpr std::chrono::milliseconds kAckPollInterval{100};
+constexpr std::size_t kMaxRepeats = 2048;
+constexpr std::size_t kMaxInFlight = 256, kMaxInFlightBytes = std::size_t{2} << 20;
 
 struct DestinationOptions : CommonOptions {
   bool retain = false;
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("retain", retain, "The server keeps the last message for those who subscribe later");
+    v.field("retain", retain, "The server keeps the last message for later subscribers");
   }
 };
 
-class MqttDestination final : public Destination, private Listener {
+class MqttDestination final : public core::Destination, private Listener {
  public:
   MqttDestination(Server server, bool retain) : server_(std::move(server)), retain_(retain) {}
 
-  void deliver(std::span<Outgoing> messages) override {
-    const auto until = Clock::now() + kLongest;
-    if (connection_ && !connection_->read(std::chrono::milliseconds(0))) connection_.reset();  // it ended in the meantime
+  Result<void> deliver(const core::Delivery& delivery) override {
+    const auto deadline = Clock::now() + kTimeout;
+    if (connection_ && !connection_->read({})) connection_.reset();
     if (!connection_) {
-      auto opened = Connection::open(server_, std::chrono::seconds(0), *this, until);
-      if (!opened) {
-        for (auto& message : messages) message.answer = opened.error();
-        return;
-      }
-      connection_ = std::move(opened).value();
+      FLEXI_TRY(connection_, Connection::open(server_, std::chrono::seconds(0), *this, deadline));
     }
-    for (auto& message : messages) {
-      auto number = connection_->publish(message.content, retain_);
-      if (number) waiting_.emplace(number.value(), &message);
-      else message.answer = std::move(number).error();
-    }
-    const auto result = wait(until);
-    if (waiting_.empty()) return;
-    auto error = result ? core::deadline_exceeded(server_.name + " has not acknowledged in time") : result.error();
-    error.sent = core::Sent::maybe;
-    for (auto& [number, message] : waiting_) message->answer = error;
-    waiting_.clear();
-    connection_.reset();  // it would send them again by itself
+    auto result = publish_all(delivery.records, deadline);
+    if (result) return result;
+    if (!in_flight_.empty()) result.error().sent = core::Sent::maybe;
+    connection_.reset();
+    in_flight_.clear();
+    in_flight_bytes_ = 0;
+    window_ = 1;
+    return result;
   }
 
-  Result<std::string> look() override { return Connection::look(server_); }
+  std::size_t max_batch_records() const override { return kMaxRepeats; }
+  Result<std::string> probe() override { return Connection::probe(server_); }
 
  private:
-  Result<void> wait(Clock::time_point until) {
-    while (!waiting_.empty() && Clock::now() < until) {
+  struct InFlight {
+    core::Outgoing* outgoing;
+    int packet_id;
+    std::optional<int> reason{};  ///< of its PUBACK
+  };
+
+  Result<void> publish_all(std::span<core::Outgoing> records, Clock::time_point deadline) {
+    for (auto next = records.begin();;) {
+      const bool has_time = next == records.begin() || Clock::now() + kTimeout / 2.0 < deadline;
+      while (has_time && next != records.end() && in_flight_.size() < window_ && in_flight_bytes_ < kMaxInFlightBytes) {
+        FLEXI_TRY(publish(*next++));
+      }
+      if (in_flight_.empty()) return core::ok();
+      if (Clock::now() >= deadline) return core::deadline_exceeded(server_.name + " did not acknowledge the messages in time");
       FLEXI_TRY(connection_->write());
-      FLEXI_TRY(connection_->read(kWait));
+      const auto received = connection_->read(kAckPollInterval);
+      FLEXI_TRY(finish_acknowledged());
+      if (!received) return received;
+    }
+  }
+
+  Result<void> publish(core::Outgoing& outgoing) {
+    auto packet_id = connection_->publish(outgoing.record, retain_);
+    if (packet_id) {
+      in_flight_.push_back({&outgoing, packet_id.value()});
+      in_flight_bytes_ += outgoing.record.value_bytes().size();
+      return core::ok();
+    }
+    if (packet_id.error().kind != core::ErrorKind::invalid_argument) return packet_id.error();
+    outgoing.reject(std::move(packet_id).error());
+    return core::ok();
+  }
+
+  Result<void> finish_acknowledged() {
+    while (!in_flight_.empty() && in_flight_.front().reason) {
+      auto& outgoing = *in_flight_.front().outgoing;
+      const int reason = *in_flight_.front().reason;
+      in_flight_.pop_front();
+      in_flight_bytes_ -= outgoing.record.value_bytes().size();
+      if (reason < MQTT_RC_UNSPECIFIED) outgoing.stored = true;
+      else if (reason == MQTT_RC_PACKET_TOO_LARGE || reason == MQTT_RC_PAYLOAD_FORMAT_INVALID) outgoing.reject(refusal(server_.name, reason));
+      else return refusal(server_.name, reason);
+      window_ = std::min(window_ + 1, kMaxInFlight);
     }
     return core::ok();
   }
 
-  void on_published(int number, int reason) override {
-    const auto found = waiting_.find(number);
-    if (found == waiting_.end()) return;
-    if (reason >= MQTT_RC_UNSPECIFIED) found->second->answer = refusal(server_.name, reason);
-    waiting_.erase(found);
+  void on_published(int packet_id, int reason) override {
+    const auto found = std::find_if(in_flight_.begin(), in_flight_.end(), [packet_id](const InFlight& each) { return each.packet_id == packet_id; });
+    if (found != in_flight_.end()) found->reason = reason;
   }
-  void on_message(const mosquitto_message&, const mosquitto_property*) override {}
 
   const Server server_;
   const bool retain_;
-  std::map<int, Outgoing*> waiting_;  ///< by the number that the server acknowledges
+  std::deque<InFlight> in_flight_;
+  std::size_t in_flight_bytes_ = 0;
+  std::size_t window_ = kMaxInFlight;  ///< restarts at 1 after an error, so that retrying a refused record does not repeat its successors
   std::unique_ptr<Connection> connection_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to) {
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   DestinationOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(to, options));
   if (mosquitto_pub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS) return to.wrong("names no single topic: + and # are for sources");
-  return std::unique_ptr<Destination>(std::make_unique<MqttDestination>(std::move(server), options.retain));
+  return std::unique_ptr<core::Destination>(std::make_unique<MqttDestination>(std::move(server), options.retain));
 }
 
 }  // namespace flexi::connectors::mqtt

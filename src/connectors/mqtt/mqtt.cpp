@@ -3,6 +3,6 @@
 
 namespace flexi::connectors::mqtt {
 
-const EndpointKind kKind{.schemes = {"mqtt", "mqtts"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{.schemes = {"mqtt", "mqtts"}, .source = make_source, .destination = make_destination};
 
 }  // namespace flexi::connectors::mqtt

@@ -9,12 +9,12 @@ namespace flexi::connectors::mqtt {
 namespace {
 
 std::string refusal_of_source(std::string_view url) {
-  const auto source = make_source(Endpoint::parse(url).value());
+  const auto source = make_source(drivers::Endpoint::parse(url).value());
   return source ? "" : source.error().message;
 }
 
 std::string refusal_of_destination(std::string_view url) {
-  const auto destination = make_destination(Endpoint::parse(url).value());
+  const auto destination = make_destination(drivers::Endpoint::parse(url).value());
   return destination ? "" : destination.error().message;
 }
 
@@ -29,23 +29,25 @@ TEST(MqttEndpoint, SaysWhatIsWrongWithAnAddress) {
   EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/#"), "mqtt://localhost/sensors/#: names no single topic: + and # are for sources");
 }
 
+std::string encoded(std::initializer_list<core::Header> headers) {
+  std::string buffer;
+  for (const auto& header : headers) core::append_header(buffer, header);
+  return buffer;
+}
+
 TEST(MqttProperties, KeepAMessageWhole) {
-  const auto there_and_back = [](Content content) {
-    const auto properties = properties_of(content).value();
-    Content back{.bytes = content.bytes};
-    read_properties(properties.get(), back);
-    return back == content;
-  };
-  EXPECT_TRUE(there_and_back({.bytes = "{}"}));
-  EXPECT_TRUE(there_and_back({.bytes = "{}", .type = "text/csv", .key = "customer 7", .headers = {{"trace", "17"}, {"trace", "Größe"}}}));
-  EXPECT_TRUE(there_and_back({.bytes = "{}", .headers = {{"key", "a header"}}}));
+  const auto round_trips = [](const core::Record& record) { return PropertyReader().read(properties_of(record).value().get()) == record; };
+  EXPECT_TRUE(round_trips({}));
+  EXPECT_TRUE(round_trips({.key = "customer 7", .content_type = "text/csv", .headers = {encoded({{"trace", "17"}, {"trace", "Größe"}})}}));
+  EXPECT_TRUE(round_trips({.headers = {encoded({{"key", "a header"}})}}));
 }
 
 TEST(MqttProperties, AreText) {
-  for (auto* bytes : {"\xff", "\0x"}) {
-    const auto refused = properties_of({.bytes = "{}", .headers = {{"photo", std::string(bytes, 2)}}});
+  for (auto* bytes : {"\xffx", "\0x", "\tx", "\xc2\x85"}) {
+    const auto refused = properties_of({.headers = {encoded({{"photo", std::string_view(bytes, 2)}})}});
     ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().message, "MQTT takes headers, keys and types that are text, which \"photo\" is not");
+    EXPECT_EQ(refused.error().message,
+              "MQTT cannot carry \"photo\": headers, keys and types must be UTF-8 without control characters, and shorter than 64 KiB");
   }
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Private to this folder's sources.
 #pragma once
 
-#include <memory>
+// A record's metadata as MQTT 5 properties: headers are user properties, and the first user property named `key` is the key.
 
-#include "connectors/driver_names.hpp"
+#include <memory>
+#include <string>
+
 #include "connectors/mqtt/libmosquitto.hpp"
+#include "core/record.hpp"
 #include "core/result.hpp"
-#include "drivers/wire/content.hpp"
 
 namespace flexi::connectors::mqtt {
 
@@ -16,10 +17,16 @@ struct FreeProperties {
 };
 using Properties = std::unique_ptr<mosquitto_property, FreeProperties>;
 
-/// A message's type as its content type, its headers as user properties, its key as the first user property `key`.
-/// @return invalid_argument where one is no text, which MQTT wants
-core::Result<Properties> properties_of(const Content& content);
-/// The other way round.
-void read_properties(const mosquitto_property* properties, Content& content);
+/// @return invalid_argument if the key, the content type or a header is not a valid MQTT string
+core::Result<Properties> properties_of(const core::Record& record);
+
+class PropertyReader {
+ public:
+  /// @return a record without a value, valid until the next call
+  core::Record read(const mosquitto_property* properties);
+
+ private:
+  std::string key_, content_type_, headers_;
+};
 
 }  // namespace flexi::connectors::mqtt

@@ -12,7 +12,7 @@ constexpr std::uint16_t kPort = 1883, kTlsPort = 8883;
 
 }  // namespace
 
-core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& options) {
+core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options) {
   if (endpoint.path.empty()) return endpoint.wrong("names no topic: write mqtt://localhost:1883/sensors/kitchen");
   const bool secure = endpoint.scheme == "mqtts";
   if (const auto problem = options.tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "connectors/driver_names.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/endpoint/endpoint_tls.hpp"
 
@@ -14,7 +13,7 @@ namespace flexi::connectors::mqtt {
 struct CommonOptions {
   std::string version = "5";
   std::string client_id;
-  EndpointTls tls{};
+  drivers::EndpointTls tls{};
 
   void describe(runtime::OptionVisitor& v) {
     v.field("version", version, "Of the protocol; 3.1.1 has neither headers nor content types", {.one_of = "5, 3.1.1"});
@@ -34,6 +33,6 @@ struct Server {
 };
 
 /// @return invalid_argument that says what is wrong with the address, or unimplemented where the library is not installed
-core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& options);
+core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options);
 
 }  // namespace flexi::connectors::mqtt

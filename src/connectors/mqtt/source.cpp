@@ -1,4 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+// Subscribes with QoS 1 in a persistent session, at least once.
+//
+// The library queues a PUBACK for each message that it reads, so the connection writes only when everything read is committed.
+// After a crash the server resends the unacknowledged messages first (MQTT 5, section 4.4).
+//
+// The checkpoint is "CLIENT_ID FILTER" once the subscription's retained messages are committed, and "-" after the session was lost.
+// MQTT 3.1.1 sends retained messages at every SUBSCRIBE; the checkpoint identifies those repeats.
+
+#include <utility>
+
 #include "connectors/mqtt/connection.hpp"
 #include "connectors/mqtt/mqtt.hpp"
 
@@ -10,82 +20,129 @@ using Clock = Connection::Clock;
 
 namespace {
 
-constexpr std::chrono::seconds kPatience{5};
-constexpr milliseconds kLook{500};
+constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250};
+constexpr std::string_view kNoSession = "-";
 
 struct SourceOptions : CommonOptions {
-  milliseconds keep = std::chrono::hours(24 * 30);
+  milliseconds keep = std::chrono::days(30);
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("keep", keep, "How long the server keeps messages for us while we are away (MQTT 5)", {.least = std::chrono::minutes(1)});
+    v.field("keep", keep, "How long the server keeps the session and its messages after a disconnect (MQTT 5)", {.least = std::chrono::minutes(1)});
   }
 };
 
-class MqttSource final : public Source, private Listener {
+/// Reads over one connection.
+class Subscriber final : private Listener {
  public:
-  MqttSource(Server server, std::chrono::seconds keep)
-      : server_(std::move(server)), keep_(keep), wild_(server_.topic.find_first_of("+#") != std::string::npos) {}
+  Subscriber(const Server& server, core::Intake& intake)
+      : server_(server), intake_(intake), subscription_(server.client_id + " " + server.topic),
+        has_wildcards_(server.topic.find_first_of("+#") != std::string::npos) {}
 
-  Result<void> run(Intake& intake) override {
-    intake_ = &intake;
-    all_given_ = true;
-    FLEXI_TRY(auto connection, Connection::open(server_, keep_, *this, Clock::now() + kPatience));
+  Result<void> run(std::chrono::seconds session_expiry) {
+    FLEXI_TRY(const auto connection, Connection::open(server_, session_expiry, *this, Clock::now() + kOpenTimeout));
     FLEXI_TRY(connection->subscribe());
-    for (bool said = false; settle();) {
-      // All that has come is in our queue, and only now its acknowledgements leave.
+    while (commit()) {
       FLEXI_TRY(connection->write());
-      if (intake.stopping()) break;
-      FLEXI_TRY(connection->read(kLook));
-      if (!said && connection->subscribed()) intake.connected(), said = true;
+      if (intake_.stopping()) break;
+      idle_ = true;
+      if (auto received = connection->read(kIdleWait); !received) {
+        push();  // messages with QoS 0 are not sent again
+        return received;
+      }
+      if (idle_) finish_retained();
     }
     return core::ok();
   }
 
-  Result<std::string> look() override { return Connection::look(server_); }
-
  private:
-  /// @return false: not all of it will be taken any more
-  bool settle() {
-    while (all_given_ && !intake_->settle(kLook))
-      if (intake_->stopping()) return intake_->settle(kPatience);
-    return all_given_;
+  void on_connected(bool session_present) override {
+    if (intake_.checkpoint() != subscription_) return;
+    has_retained_ = session_present;
+    skip_retained_ = session_present && !server_.version_5;
+    if (session_present) return;
+    checkpoint_ = kNoSession;
+    intake_.report_lost(0, "the server no longer has the session, so messages published since the last connection are missing");
+  }
+
+  void on_subscribed(int granted_qos) override {
+    subscribed_ = true;
+    idle_ = false;
+    intake_.report_connected();
+    if (granted_qos == 0) intake_.report_lost(0, "the server grants only QoS 0, so messages are lost whenever the connection is down (allow QoS 1 there)");
   }
 
   void on_message(const mosquitto_message& message, const mosquitto_property* properties) override {
-    Incoming incoming;
-    incoming.content.bytes.assign(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
-    read_properties(properties, incoming.content);
-    if (wild_ && incoming.content.key.empty()) incoming.content.key = message.topic;  // the messages of one topic have an order
-    all_given_ = all_given_ && intake_->give(std::move(incoming));
+    idle_ = false;
+    if (dropped_ || (message.retain && skip_retained_ && subscribed_)) return;
+    if (!message.retain) finish_retained();
+    auto record = properties_.read(properties);
+    record.value = std::string_view(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
+    if (has_wildcards_ && !record.key) record.key = message.topic;
+    unpushed_ = true;
+    if (!intake_.add(record, {})) push();
   }
-  void on_published(int, int) override {}
 
-  const Server server_;
-  const std::chrono::seconds keep_;
-  const bool wild_;
-  Intake* intake_ = nullptr;
-  bool all_given_ = true;
+  /// Retained messages directly follow the SUBACK. Silence or a live message marks their end.
+  void finish_retained() {
+    if (subscribed_ && !std::exchange(has_retained_, true)) checkpoint_ = subscription_;
+  }
+
+  void push() {
+    if (!dropped_ && (unpushed_ || !checkpoint_.empty())) dropped_ = !intake_.push(std::exchange(checkpoint_, {}));
+    unpushed_ = false;
+  }
+
+  /// @return false: the source is stopping, and some messages must not be acknowledged
+  bool commit() {
+    push();
+    if (dropped_) return false;
+    while (!intake_.flush(kIdleWait))
+      if (intake_.stopping()) return intake_.flush(kFinalCommitTimeout);
+    return true;
+  }
+
+  const Server& server_;
+  core::Intake& intake_;
+  const std::string subscription_;
+  const bool has_wildcards_;
+  PropertyReader properties_;
+  std::string_view checkpoint_;  ///< for the next push
+  bool subscribed_ = false, has_retained_ = false, skip_retained_ = false;
+  bool idle_ = false, unpushed_ = false, dropped_ = false;
 };
 
-/// Sources of one action are clients of their own, and one that reads another topic must not find the subscription to the old one.
-std::string client_of(const Endpoint& from) {
-  std::uint32_t hash = 2'166'136'261;  // FNV-1a: the same in every version of this program
+class MqttSource final : public core::Source {
+ public:
+  MqttSource(Server server, std::chrono::seconds session_expiry) : server_(std::move(server)), session_expiry_(session_expiry) {}
+
+  Result<void> run(core::Intake& intake) override { return Subscriber(server_, intake).run(session_expiry_); }
+  bool redelivers() const override { return true; }
+  Result<std::string> probe() override { return Connection::probe(server_); }
+
+ private:
+  const Server server_;
+  const std::chrono::seconds session_expiry_;
+};
+
+/// Depends on the filter, because a session keeps its old subscriptions. Servers store this name, so it must never change.
+std::string default_client_id(const drivers::Endpoint& from) {
+  std::uint32_t hash = 2'166'136'261;  // FNV-1a
   for (unsigned char c : from.path) hash = (hash ^ c) * 16'777'619;
   return from.reader + "-" + std::to_string(hash);
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> make_source(const Endpoint& from) {
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   SourceOptions options;
-  options.client_id = client_of(from);
+  options.client_id = default_client_id(from);
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
-  if (server.client_id.empty()) return from.wrong("option client_id is empty: by it the server knows what we have not had");
+  if (server.client_id.empty()) return from.wrong("option client_id is empty: the server needs it to resume the session");
   if (mosquitto_sub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS)
     return from.wrong("is no topic filter: + stands for one level, as in sensors/+/kitchen, and # at the end for all that follow");
-  return std::unique_ptr<Source>(std::make_unique<MqttSource>(std::move(server), std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
+  return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(std::move(server), std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
 }
 
 }  // namespace flexi::connectors::mqtt

@@ -1,205 +1,157 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-#include <charconv>
-#include <optional>
-#include <thread>
+// Publishes to a JetStream stream once, or to core NATS at least once.
+//
+// The stream drops a repeated Nats-Msg-Id only within its duplicate window. A record is in doubt if it was accepted before this process
+// started or before an unknown outcome. If the window may have expired for such a record, the stream is searched for it first.
+//
+// The checkpoint is "CREATED:SEQUENCE": the stream's creation time in nanoseconds, and a sequence up to which it holds no unfinished
+// record. The search begins there. Without a checkpoint, and for by_id records, it begins at the time when the record was accepted.
 
-#include "connectors/driver_names.hpp"
-#include "connectors/nats/message.hpp"
+#include <algorithm>
+#include <optional>
+
+#include "connectors/nats/id_scan.hpp"
 #include "connectors/nats/nats.hpp"
-#include "connectors/nats/taken_ids.hpp"
-#include "drivers/nats/connection.hpp"
-#include "runtime/text/json.hpp"
+#include "connectors/nats/publisher.hpp"
+#include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::nats {
 
 using core::Result;
-using std::chrono::milliseconds;
-using Clock = std::chrono::steady_clock;
+using std::chrono::system_clock;
 
 namespace {
 
-constexpr milliseconds kPause{100}, kAnswers{3'000}, kAgainFor{2'000};
-/// By which the server's clock may be wrong.
-constexpr std::chrono::seconds kClocks{30};
+constexpr std::chrono::seconds kMaxClockSkew{30}, kStreamInfoLifetime{5};
 
-struct DestroyInbox {
-  void operator()(char* inbox) const { natsInbox_Destroy(inbox); }
-};
-
-/// What a stream answers to a message.
-/// Source: JSPubAckResponse of nats-server
-Result<bool> duplicate_of(const natsMsg& answer, const std::string& name) {
-  const std::string text(natsMsg_GetData(&answer), static_cast<std::size_t>(natsMsg_GetDataLength(&answer)));
-  FLEXI_TRY(auto fields, runtime::JsonObject::parse(text));
-  FLEXI_TRY(auto failure, fields.json("error"));
-  if (!failure) {
-    FLEXI_TRY(auto duplicate, fields.boolean("duplicate"));
-    return duplicate.value_or(false);
-  }
-  FLEXI_TRY(auto error, runtime::JsonObject::parse(*failure));
-  FLEXI_TRY(auto code, error.integer("code"));
-  FLEXI_TRY(auto description, error.string("description"));
-  const auto message = name + " does not store the message: " + description.value_or("");
-  return code == 400 ? core::invalid_argument(message) : core::unavailable(message);  // a full stream, one without a leader
-}
-
-/// Publishes all that there is at once, and waits once for the stream's answers. Core NATS has none: there the server has read them.
-class NatsDestination final : public Destination {
+class NatsDestination final : public core::Destination {
  public:
   explicit NatsDestination(Server server) : server_(std::move(server)) {}
 
-  void deliver(std::span<Outgoing> messages) override {
-    const auto begin = Clock::now(), until = begin + kAnswers;
-    std::vector<Outgoing*> open;
-    for (auto& message : messages) open.push_back(&message);
-    for (bool sent = false;;) {
-      auto done = exchange(open, sent, until);
-      std::erase(open, nullptr);
-      if (done) return;
-      disconnect();
-      auto error = std::move(done).error();
-      if (sent) error.sent = core::Sent::maybe, certain_since_ = std::chrono::system_clock::now();
-      for (auto* message : open) message->answer = error;
-      // The stream knows the ids of what it took when the connection broke, so the same again keeps the order.
-      const bool again = sent && !stream_.empty() && error.kind == core::ErrorKind::unavailable;
-      if (!again || Clock::now() > begin + kAgainFor) return;
-      std::this_thread::sleep_for(kPause);
-    }
+  Result<void> resume(std::string_view checkpoint) override {
+    checkpoint_ = checkpoint;
+    return core::ok();
   }
-  Result<std::string> look() override { return Connection::look(server_); }
+
+  std::string checkpoint() const override { return checkpoint_; }
+
+  Result<void> deliver(const core::Delivery& delivery) override {
+    auto result = publish(delivery.records, Clock::now() + kTimeout);
+    start_ = result ? Publisher::Start::fast : Publisher::Start::after_error;
+    if (result) return result;
+    publisher_.reset();
+    client_.reset();
+    if (result.error().sent == core::Sent::maybe) {
+      doubtful_before_ = system_clock::now();
+      caught_up_ = false;
+      scan_.reset();
+    }
+    return result;
+  }
+
+  std::size_t max_batch_records() const override { return stream_.empty() ? Publisher::kMaxCoreBatch : Destination::max_batch_records(); }
+  Result<std::string> probe() override { return probe_subject(server_); }
 
  private:
-  /// @param open whoever is answered is null in it
-  /// @param sent becomes true once the server may have one
-  Result<void> exchange(std::vector<Outgoing*>& open, bool& sent, Clock::time_point until) {
-    FLEXI_TRY(connect());
-    FLEXI_TRY(leave_out_taken(open, until));
-    const auto first = number_;
-    for (auto*& message : open) {
-      FLEXI_TRY(const bool taken, publish(*message));
-      if (taken) sent = true;
-      else message = nullptr;
+  Result<void> publish(std::span<core::Outgoing> records, Clock::time_point deadline) {
+    FLEXI_TRY(connect(deadline));
+    if (info_.can_fill_up() || Clock::now() >= info_expires_) {
+      FLEXI_TRY(refresh_info(deadline));
     }
-    FLEXI_TRY(connection_->flush(left(until)));
-    if (!stream_.empty()) return wait(open, sent, first, until);
-    for (auto*& message : open)
-      if (message) message->answer = core::ok(), message = nullptr;
+    FLEXI_TRY(mark_already_stored(records, deadline));
+    FLEXI_TRY(publisher_->publish(records, info_, deadline));
+    // Records are stored in order, so no record after a new one can be in the stream.
+    if (const auto sequence = publisher_->last_new_sequence(); sequence != 0) {
+      checkpoint_ = checkpoint_prefix() + std::to_string(sequence);
+      caught_up_ = true;
+    }
     return core::ok();
   }
 
-  Result<void> connect() {
-    if (connection_) return core::ok();
-    FLEXI_TRY(auto connection, Connection::open(server_));
-    FLEXI_TRY(stream_, connection.find_stream(stream_));
-    char* inbox = nullptr;
-    if (const auto status = natsInbox_Create(&inbox); status != NATS_OK) return connection.error_of(status);
-    inbox_.reset(inbox);
-    natsSubscription* answers = nullptr;
-    const auto status = natsConnection_SubscribeSync(&answers, connection.client(), (std::string(inbox) + ".*").c_str());
-    if (status != NATS_OK) return connection.error_of(status);
-    connection_.emplace(std::move(connection));
-    answers_.reset(answers);
-    return core::ok();
-  }
-
-  void disconnect() {
-    taken_.reset();
-    answers_.reset();
-    connection_.reset();
-  }
-
-  /// Those that an earlier run, or an attempt that was never answered, may have sent so long ago that the stream does not know their ids any more.
-  Result<void> leave_out_taken(std::vector<Outgoing*>& open, Clock::time_point until) {
-    auto oldest = certain_since_;
-    for (auto* message : open) oldest = std::min(oldest, message->accepted_at);
-    if (stream_.empty() || unreadable_ || oldest == certain_since_) return core::ok();
-    auto read = read_taken(oldest, until);
-    if (!read) {
-      const auto kind = read.error().kind;
-      unreadable_ = kind == core::ErrorKind::permission_denied || kind == core::ErrorKind::unimplemented;
-      return unreadable_ ? core::unavailable(read.error().message) : std::move(read).error();
-    }
-    std::erase_if(open, [this](auto* message) {
-      if (!taken_ || !taken_->contains(message->id)) return false;
-      message->duplicate = true, message->answer = core::ok();
-      return true;
-    });
-    return core::ok();
-  }
-
-  Result<void> read_taken(core::Timestamp oldest, Clock::time_point until) {
-    if (!window_) {
-      FLEXI_TRY(const auto info, connection_->info_of(stream_));
-      window_ = std::chrono::nanoseconds(info->Config->Duplicates);
-    }
-    if (oldest + *window_ > std::chrono::system_clock::now() + kClocks) return core::ok();
-    if (!taken_ || taken_->since() > oldest - kClocks) taken_.emplace(*connection_, stream_, server_.subject, oldest - kClocks);
-    FLEXI_TRY(const bool all, taken_->read(until));
-    if (all) return core::ok();
-    return core::unavailable(server_.name + " is being read for what has arrived already");
-  }
-
-  /// @return false: it can't be sent, and its answer says why
-  Result<bool> publish(Outgoing& message) {
-    const auto reply = stream_.empty() ? std::string() : std::string(inbox_.get()) + "." + std::to_string(number_);
-    ++number_;
-    auto made = message_of(message, server_.subject, reply, server_.options.is_core() ? "" : server_.options.stream);
-    if (made) {
-      const auto status = natsConnection_PublishMsg(connection_->client(), made.value().get());
-      if (status == NATS_OK) return true;
-      if (status != NATS_MAX_PAYLOAD) return connection_->error_of(status);
-      message.answer = connection_->error_of(status);
-    } else {
-      message.answer = std::move(made).error();
+  /// The server closes a connection that was idle for minutes, because its pings are answered only during deliveries.
+  bool is_connected() {
+    while (publisher_) {
+      const auto frame = client_->next({});
+      if (!frame) publisher_.reset();
+      else if (!frame.value()) return true;
     }
     return false;
   }
 
-  Result<void> wait(std::vector<Outgoing*>& open, bool& sent, std::uint64_t first, Clock::time_point until) {
-    bool refused = false;
-    for (auto missing = open.size() - static_cast<std::size_t>(std::count(open.begin(), open.end(), nullptr)); missing > 0; --missing) {
-      natsMsg* next = nullptr;
-      const auto status = natsSubscription_NextMsg(&next, answers_.get(), left(until).count());
-      const Message answer(next);
-      refused = refused || status == NATS_NO_RESPONDERS;
-      if (status == NATS_NO_RESPONDERS) continue;
-      if (status == NATS_TIMEOUT) return core::deadline_exceeded(server_.name + " has not confirmed the message in time");
-      if (status != NATS_OK) return connection_->error_of(status);
-      const std::string_view subject(natsMsg_GetSubject(answer.get()));
-      std::uint64_t number = 0;
-      std::from_chars(subject.data() + subject.rfind('.') + 1, subject.data() + subject.size(), number);
-      auto*& message = open.at(number - first);
-      if (auto duplicate = duplicate_of(*answer, server_.name)) message->duplicate = duplicate.value(), message->answer = core::ok();
-      else message->answer = std::move(duplicate).error();
-      message = nullptr;
-    }
-    if (!refused) return core::ok();
-    sent = false;  // all others are answered
-    return core::unavailable(server_.name + ": no stream takes it at the moment");
+  Result<void> connect(Clock::time_point deadline) {
+    if (is_connected()) return core::ok();
+    FLEXI_TRY(client_.emplace(server_).connect(deadline));
+    FLEXI_TRY(stream_, JetStreamApi(*client_, deadline).find_stream(stream_));
+    publisher_.emplace(*client_, stream_, start_);
+    can_inspect_ = can_scan_ = !stream_.empty();
+    info_expires_ = {};
+    return core::ok();
   }
 
-  static milliseconds left(Clock::time_point until) { return std::max(std::chrono::duration_cast<milliseconds>(until - Clock::now()), milliseconds(1)); }
+  /// Publishing needs no access to the JetStream API, which a login may lack or which may belong to another account or domain.
+  Result<void> refresh_info(Clock::time_point deadline) {
+    if (!can_inspect_) return core::ok();
+    auto info = JetStreamApi(*client_, deadline).stream_info(stream_);
+    if (!info && info.error().kind == core::ErrorKind::unavailable) return info.error();
+    if (!info) can_inspect_ = can_scan_ = false;
+    if (!info || info.value().created_ns != info_.created_ns) scan_.reset();
+    info_ = info ? std::move(info).value() : StreamInfo{};
+    info_expires_ = Clock::now() + kStreamInfoLifetime;
+    return core::ok();
+  }
+
+  std::string checkpoint_prefix() const { return std::to_string(info_.created_ns) + ":"; }
+
+  /// @return nothing if the duplicate window covers every record in doubt
+  std::optional<ScanStart> scan_start(std::span<const core::Outgoing> records) const {
+    auto oldest = doubtful_before_;
+    bool by_id = false;
+    for (const auto& outgoing : records) {
+      if (outgoing.accepted_at >= doubtful_before_ || (caught_up_ && !outgoing.by_id)) continue;
+      oldest = std::min(oldest, outgoing.accepted_at);
+      by_id |= outgoing.by_id;
+    }
+    if (oldest == doubtful_before_) return std::nullopt;
+    // Earlier releases never added the subject to Nats-Msg-Id, so the window does not cover their records in a stream with several subjects.
+    const bool same_id = !by_id || info_.subjects == std::vector{server_.subject};
+    if (same_id && system_clock::now() + kMaxClockSkew - oldest < info_.duplicate_window) return std::nullopt;
+    const auto prefix = checkpoint_prefix();
+    const auto sequence = !by_id && checkpoint_.starts_with(prefix) ? drivers::tcp::parse_decimal(checkpoint_.substr(prefix.size())) : std::nullopt;
+    return sequence && *sequence <= info_.last_sequence ? ScanStart{.sequence = *sequence + 1} : ScanStart{.time = oldest - kMaxClockSkew};
+  }
+
+  Result<void> mark_already_stored(std::span<core::Outgoing> records, Clock::time_point deadline) {
+    const auto start = can_scan_ ? scan_start(records) : std::nullopt;
+    if (!start) return core::ok();
+    if (!scan_ || !scan_->covers(*start)) scan_.emplace(*start, info_.last_sequence);
+    auto marked = scan_->mark_stored(*client_, stream_, records, deadline);
+    if (marked || marked.error().kind == core::ErrorKind::unavailable) return marked;
+    can_scan_ = false;  // a work queue, or a login that may not create consumers
+    return core::ok();
+  }
 
   const Server server_;
   std::string stream_;  ///< empty: core NATS
-  std::optional<Connection> connection_;
-  std::unique_ptr<char, DestroyInbox> inbox_;
-  Subscription answers_;  ///< goes before its connection
-  std::optional<TakenIds> taken_;
-  core::Timestamp certain_since_ = std::chrono::system_clock::now();  ///< what was accepted since was sent by this run, and answered
-  std::optional<std::chrono::nanoseconds> window_;                     ///< for which the stream knows ids
-  bool unreadable_ = false;                                            ///< the stream shows nobody, or not us, what it took
-  std::uint64_t number_ = 0;  ///< of the next message, as its answer's subject ends
+  std::optional<Client> client_;
+  std::optional<Publisher> publisher_;
+  Publisher::Start start_ = Publisher::Start::fast;
+  StreamInfo info_;
+  Clock::time_point info_expires_{};
+  bool can_inspect_ = false, can_scan_ = false;
+
+  std::string checkpoint_;
+  core::Timestamp doubtful_before_ = system_clock::now();
+  bool caught_up_ = false;  ///< only by_id records can still be in doubt
+  std::optional<IdScan> scan_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to) {
-  CommonOptions options;
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  drivers::nats::CommonOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, Server::of(to, std::move(options), Server::Subject::one));
-  return std::unique_ptr<Destination>(std::make_unique<NatsDestination>(std::move(server)));
+  return std::unique_ptr<core::Destination>(std::make_unique<NatsDestination>(std::move(server)));
 }
 
 }  // namespace flexi::connectors::nats

@@ -4,70 +4,110 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <span>
+
+#include "runtime/text/base64.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::connectors::nats {
 
-using core::Result;
-
 namespace {
 
-struct Free {
-  void operator()(const char** texts) const { std::free(static_cast<void*>(texts)); }
-};
+constexpr std::string_view kIdHeader = "Nats-Msg-Id", kTypeHeader = "Content-Type", kKeyHeader = "X-Flexi-Key", kBinaryKeyHeader = "X-Flexi-Key-Base64";
 
-/// What one of the library's functions lists: the names of headers, or the values of one.
-template <class List>
-std::vector<std::string> list(const List& function) {
-  const char** texts = nullptr;
-  int count = 0;
-  if (function(&texts, &count) != NATS_OK) return {};
-  const std::unique_ptr<const char*, Free> owner(texts);
-  return {texts, texts + count};
+bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+
+std::string_view trim(std::string_view text) {
+  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
+  return text;
 }
 
-bool is_servers(const std::string& name) { return ::strncasecmp(name.c_str(), "Nats-", 5) == 0; }
+bool is_server_header(std::string_view name) { return name.size() >= 5 && ::strncasecmp(name.data(), "Nats-", 5) == 0; }
 
-/// The library writes them as they are.
-bool is_name(std::string_view name) {
+bool is_valid_name(std::string_view name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), [](unsigned char c) { return c > ' ' && c < 0x7f && c != ':'; });
+}
+
+bool is_valid_value(std::string_view value) {
+  return std::none_of(value.begin(), value.end(), [](char c) { return c == '\r' || c == '\n' || c == '\0'; });
+}
+
+void append_line(std::string& block, std::string_view name, std::string_view value) { block.append(name).append(": ").append(value).append("\r\n"); }
+
+core::Result<void> append_checked_line(std::string& block, std::string_view name, std::string_view value) {
+  if (!is_valid_name(name) || !is_valid_value(value))
+    return core::invalid_argument("NATS cannot carry the header \"" + std::string(name) +
+                                  "\": names must be ASCII without spaces or colons, and values must not contain line breaks or NUL");
+  append_line(block, name, value);
+  return core::ok();
+}
+
+/// Calls `visit(name, value)` for each line after the version line.
+void for_each_header(std::string_view block, auto visit) {
+  for (auto end = block.find("\r\n"); end != block.npos;) {
+    block.remove_prefix(end + 2);
+    end = block.find("\r\n");
+    const auto line = block.substr(0, end);
+    if (const auto colon = line.find(':'); colon != line.npos) visit(line.substr(0, colon), trim(line.substr(colon + 1)));
+  }
+}
+
+/// Joins each line that begins with white space to the previous one. Source: RFC 5322, section 2.2.3
+std::string_view unfold(std::string_view block, std::string& buffer) {
+  if (block.find("\n ") == block.npos && block.find("\n\t") == block.npos) return block;
+  buffer.clear();
+  for (std::size_t end; (end = block.find("\r\n")) != block.npos; block.remove_prefix(end + 2)) {
+    if (!buffer.empty()) buffer += end > 0 && is_space(block.front()) ? " " : "\r\n";
+    buffer += trim(block.substr(0, end));
+  }
+  return buffer;
 }
 
 }  // namespace
 
-Content content_of(natsMsg& message) {
-  Content content{.bytes = std::string(natsMsg_GetData(&message), static_cast<std::size_t>(natsMsg_GetDataLength(&message)))};
-  auto names = list([&](auto... out) { return natsMsgHeader_Keys(&message, out...); });
-  std::sort(names.begin(), names.end());  // a message that comes again is the same
-  for (auto& name : names) {
-    for (auto& value : list([&](auto... out) { return natsMsgHeader_Values(&message, name.c_str(), out...); })) {
-      if (name == kKeyHeader) content.key = std::move(value);
-      else if (name == kTypeHeader) content.type = std::move(value);
-      else content.headers.emplace_back(name, std::move(value));
-    }
+core::Result<void> encode_headers(std::string& block, const core::Record& record, const ServerHeaders& server_headers) {
+  // These come first, because nats-server 2.9 takes the first occurrence of a name anywhere in the block.
+  block.assign("NATS/1.0\r\n").append(kIdHeader).append(": ").append(server_headers.id).append(server_headers.id_suffix).append("\r\n");
+  if (!server_headers.expected_stream.empty()) append_line(block, "Nats-Expected-Stream", server_headers.expected_stream);
+  for (const auto& header : record.headers) {
+    if (is_server_header(header.name)) continue;
+    FLEXI_TRY(append_checked_line(block, header.name, header.value.value_or("")));
   }
-  return content;
+  if (const auto key = record.key_bytes(); !key.empty()) {
+    if (is_valid_value(key) && trim(key).size() == key.size() && runtime::is_utf8(key)) append_line(block, kKeyHeader, key);
+    else append_line(block, kBinaryKeyHeader, runtime::base64_encode(key));
+  }
+  if (!record.content_type.empty()) {
+    FLEXI_TRY(append_checked_line(block, kTypeHeader, record.content_type));
+  }
+  block += "\r\n";
+  return core::ok();
 }
 
-Result<Message> message_of(const Outgoing& outgoing, const std::string& subject, const std::string& reply, const std::string& stream) {
-  const auto& content = outgoing.content;
-  natsMsg* made = nullptr;
-  if (natsMsg_Create(&made, subject.c_str(), reply.empty() ? nullptr : reply.c_str(), content.bytes.data(), static_cast<int>(content.bytes.size())) != NATS_OK)
-    return core::internal("internal error", "natsMsg_Create failed");
-  Message message(made);
-  auto headers = content.headers;
-  std::erase_if(headers, [](auto& header) { return is_servers(header.first); });
-  headers.emplace_back("Nats-Msg-Id", outgoing.id.str());
-  if (!stream.empty()) headers.emplace_back("Nats-Expected-Stream", stream);
-  if (!content.key.empty()) headers.emplace_back(kKeyHeader, content.key);
-  if (!content.type.empty()) headers.emplace_back(kTypeHeader, content.type);
-  for (auto& [name, value] : headers) {
-    if (!is_name(name) || value.find_first_of(std::string_view("\r\n\0", 3)) != value.npos)
-      return core::invalid_argument("NATS can't carry the header \"" + name + "\": a name has no blank and no colon, a value no line break");
-    if (natsMsgHeader_Add(made, name.c_str(), value.c_str()) != NATS_OK) return core::internal("internal error", "natsMsgHeader_Add failed");
-  }
-  return message;
+std::string_view message_id_of(std::string_view block) {
+  std::string_view id;
+  for_each_header(block, [&id](std::string_view name, std::string_view value) {
+    if (id.empty() && name == kIdHeader) id = value;
+  });
+  return id;
+}
+
+core::Record MessageDecoder::decode(const Frame& frame) {
+  core::Record record{.value = frame.payload};
+  parsed_.clear();
+  for_each_header(unfold(frame.headers, unfolded_), [&](std::string_view name, std::string_view value) {
+    if (name == kKeyHeader) record.key = value;
+    else if (name == kTypeHeader) record.content_type = value;
+    else if (auto key = name == kBinaryKeyHeader ? runtime::base64_decode(value) : std::nullopt) record.key = key_ = std::move(*key);
+    else parsed_.push_back({name, value});
+  });
+  // The position breaks ties, because std::stable_sort allocates.
+  std::sort(parsed_.begin(), parsed_.end(), [](auto& a, auto& b) { return std::pair(a.name, a.name.data()) < std::pair(b.name, b.name.data()); });
+  headers_.clear();
+  for (const auto& header : parsed_) core::append_header(headers_, header);
+  record.headers = {headers_};
+  if (record.key_bytes().empty()) record.key = subject_is_key_ ? std::optional(frame.subject) : std::nullopt;
+  return record;
 }
 
 }  // namespace flexi::connectors::nats

@@ -1,20 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-// Private to this folder's sources.
 #pragma once
 
-#include "connectors/destination.hpp"
-#include "connectors/driver_names.hpp"
-#include "drivers/nats/libnats.hpp"
+// A record as a NATS message. The content type is the header Content-Type. The key is X-Flexi-Key, or X-Flexi-Key-Base64 if a header cannot
+// carry it unchanged. Headers that begin with "Nats-" are commands to the server: they are read, but never passed on.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/nats/protocol.hpp"
+#include "core/record.hpp"
+#include "core/result.hpp"
 
 namespace flexi::connectors::nats {
 
-/// NATS has no place for a key and a type: headers hold them. Those that begin with "Nats-" are the server's.
-inline constexpr const char *kKeyHeader = "X-Flexi-Key", *kTypeHeader = "Content-Type";
+struct ServerHeaders {
+  std::string_view id, id_suffix{};  ///< together they are Nats-Msg-Id
+  std::string_view expected_stream{};
+};
 
-Content content_of(natsMsg& message);
-/// @param reply where the stream's answer goes; empty: nobody answers
-/// @param stream the only one that may take it; empty: any
-/// @return invalid_argument where a header can't be NATS's
-core::Result<Message> message_of(const Outgoing& outgoing, const std::string& subject, const std::string& reply, const std::string& stream);
+/// Replaces `block` with the record's header block. @return invalid_argument if NATS cannot carry a header
+core::Result<void> encode_headers(std::string& block, const core::Record& record, const ServerHeaders& server_headers);
+
+/// The Nats-Msg-Id in a header block, or empty.
+std::string_view message_id_of(std::string_view block);
+
+class MessageDecoder {
+ public:
+  /// @param filter if it has wildcards, the subject is the key of a message that has none
+  explicit MessageDecoder(std::string_view filter) : subject_is_key_(filter.find_first_of("*>") != filter.npos) {}
+
+  /// Headers are sorted by name, because stored ids were computed from that order.
+  /// @return a view of the frame and of this object, valid until the next call
+  core::Record decode(const Frame& frame);
+
+ private:
+  const bool subject_is_key_;
+  std::vector<core::Header> parsed_;
+  std::string unfolded_, headers_, key_;
+};
 
 }  // namespace flexi::connectors::nats

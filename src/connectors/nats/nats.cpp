@@ -7,7 +7,7 @@ namespace flexi::connectors::nats {
 
 namespace {
 
-std::string doubt(const Endpoint& endpoint) {
+std::string warning(const drivers::Endpoint& endpoint) {
   const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) { return option.first == "stream"; });
   if (stream == endpoint.options.end()) return "loses messages where no stream of JetStream has the subject: name the stream, ?stream=NAME, and it never does";
   return stream->second == "none" ? "is core NATS: who is away misses messages" : "";
@@ -15,6 +15,6 @@ std::string doubt(const Endpoint& endpoint) {
 
 }  // namespace
 
-const EndpointKind kKind{.schemes = {"nats", "natss"}, .source = make_source, .destination = make_destination, .doubt = doubt};
+const Connector kConnector{.schemes = {"nats", "natss"}, .source = make_source, .destination = make_destination, .warning = warning};
 
 }  // namespace flexi::connectors::nats

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "connectors/endpoint_kind.hpp"
+#include "connectors/connector.hpp"
 
 namespace flexi::connectors::nats {
 
 /// "nats://one:4222,two:4222/orders.new": a subject, of a JetStream stream or of core NATS. "natss://" is over TLS.
-extern const EndpointKind kKind;
+extern const Connector kConnector;
 
-core::Result<std::unique_ptr<Source>> make_source(const Endpoint& from);
-core::Result<std::unique_ptr<Destination>> make_destination(const Endpoint& to);
+core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
+core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
 
 }  // namespace flexi::connectors::nats

@@ -3,6 +3,6 @@
 
 namespace flexi::connectors::postgres {
 
-const EndpointKind kKind{.schemes = {"postgres", "postgresql"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{.schemes = {"postgres", "postgresql"}, .source = make_source, .destination = make_destination};
 
 }  // namespace flexi::connectors::postgres

@@ -9,7 +9,7 @@
 namespace flexi::connectors::postgres {
 namespace {
 
-TableAddress address_of(const char* url) { return TableAddress::of(Endpoint::parse(url).value(), {}).value(); }
+TableAddress address_of(const char* url) { return TableAddress::of(drivers::Endpoint::parse(url).value(), {}).value(); }
 
 TEST(PostgresEndpoint, ReadsItsAddress) {
   const auto address = address_of("postgres://user:p%40ss@one,[::1]:5433/shop/sales.or\"ders");
@@ -22,11 +22,11 @@ TEST(PostgresEndpoint, ReadsItsAddress) {
 
 TEST(PostgresEndpoint, WantsATable) {
   for (auto* url : {"postgres://host", "postgres://host/shop", "postgres://host/shop/", "postgres://host//orders", "postgres://host/a/b/c"}) {
-    EXPECT_FALSE(make_source(Endpoint::parse(url).value())) << url;
-    EXPECT_FALSE(make_destination(Endpoint::parse(url).value())) << url;
+    EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
+    EXPECT_FALSE(make_destination(drivers::Endpoint::parse(url).value())) << url;
   }
-  EXPECT_TRUE(make_source(Endpoint::parse("postgres://host/shop/orders?sslmode=verify-full&cursor=number").value()));
-  EXPECT_FALSE(make_source(Endpoint::parse("postgres://host/shop/orders?sslmode=sometimes").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("postgres://host/shop/orders?sslmode=verify-full&cursor=number").value()));
+  EXPECT_FALSE(make_source(drivers::Endpoint::parse("postgres://host/shop/orders?sslmode=sometimes").value()));
 }
 
 TEST(Progress, WaitsForRowsThatAreCommittedLate) {
@@ -54,6 +54,8 @@ TEST(Progress, NoGapIsClosedBeforeSomebodyAskedWhoWrites) {
   progress.close_gaps({});
   EXPECT_EQ(progress.gaps().size(), 1u);
 }
+
+TEST(Progress, ReadsTheOlderFormat) { EXPECT_EQ(Progress::parse("17 1 9 7 4 6").value().str(), "17 1 9 7 4 6 | 17 0 0 0 0"); }
 
 TEST(Progress, IsTakenUp) {
   Progress progress;

@@ -14,10 +14,10 @@ void Progress::take(std::int64_t number) {
   }
   const auto found = std::find_if(gaps_.begin(), gaps_.end(), [number](auto& gap) { return gap.from <= number && number <= gap.to; });
   if (found == gaps_.end()) return;
-  Gap behind{number + 1, found->to, found->writers};
+  Gap upper{number + 1, found->to, found->writers};
   found->to = number - 1;
   const auto next = found->from > found->to ? gaps_.erase(found) : found + 1;
-  if (behind.from <= behind.to) gaps_.insert(next, std::move(behind));
+  if (upper.from <= upper.to) gaps_.insert(next, std::move(upper));
 }
 
 void Progress::note_writers(const Writers& writing) {
@@ -30,16 +30,19 @@ void Progress::close_gaps(const Writers& were_writing) {
   std::erase_if(gaps_, [&](auto& gap) { return gap.writers && std::none_of(gap.writers->begin(), gap.writers->end(), is_writing); });
 }
 
-void Progress::begin_again() {
+void Progress::rewind(std::int64_t number) {
   ++restarts;
-  last_ = std::numeric_limits<std::int64_t>::min();
-  gaps_.clear();
+  last_ = number;
+  last_checksum = 0;
+  std::erase_if(gaps_, [number](auto& gap) { return gap.from > number; });
+  if (!gaps_.empty()) gaps_.back().to = std::min(gaps_.back().to, number);
 }
 
 std::string Progress::str() const {
   std::ostringstream text;
   text << table << ' ' << restarts << ' ' << sequence << ' ' << last_;
   for (auto& gap : gaps_) text << ' ' << gap.from << ' ' << gap.to;
+  text << " | " << relation << ' ' << horizon << ' ' << table_file << ' ' << sequence_file << ' ' << last_checksum;
   return text.str();
 }
 
@@ -48,6 +51,9 @@ std::optional<Progress> Progress::parse(const std::string& text) {
   std::istringstream in(text);
   if (!(in >> progress.table >> progress.restarts >> progress.sequence >> progress.last_)) return std::nullopt;
   for (Gap gap; in >> gap.from >> gap.to;) progress.gaps_.push_back(gap);
+  in.clear();
+  progress.relation = progress.table;
+  if (char bar = 0; in >> bar) in >> progress.relation >> progress.horizon >> progress.table_file >> progress.sequence_file >> progress.last_checksum;
   return progress;
 }
 

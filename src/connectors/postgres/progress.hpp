@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+// The checkpoint of a table source.
+//
+// Invariant: every committed row whose number is at most last() and in no gap has been read. Rows commit in a different order than they draw
+// their numbers, so a gap stays open until all transactions that were writing when it was found have ended.
+//
+// Format: "TABLE RESTARTS SEQUENCE LAST [FROM TO]… | RELATION HORIZON TABLE_FILE SEQUENCE_FILE LAST_CHECKSUM", in decimal. Older checkpoints end
+// before the bar. The writers of a gap are not stored: after a restart, the current ones take their place.
+
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -10,35 +18,37 @@
 
 namespace flexi::connectors::postgres {
 
-/// Which rows of a table were read, by a number that each new one has more of. They are committed in another order than they got their numbers, so one that is
-/// missing may still come, as long as somebody writes who was writing when it was missed.
 class Progress {
  public:
-  using Writers = std::set<std::string>;  ///< virtual transactions that hold a lock on the table
+  static constexpr std::int64_t kBeforeAll = std::numeric_limits<std::int64_t>::min();
+  using Writers = std::set<std::string>;  ///< virtual transaction ids
   struct Gap {
-    std::int64_t from = 0, to = 0;  ///< both of it
-    std::optional<Writers> writers{};  ///< since it was missed; none: nobody has asked yet
+    std::int64_t from = 0, to = 0;     ///< inclusive
+    std::optional<Writers> writers{};  ///< none: not looked up yet
   };
 
-  /// What was counted: another table of the name, or one whose numbers began again, is another.
-  std::int64_t table = 0, restarts = 0;
-  std::int64_t sequence = 0;  ///< what the table's own had come to
+  std::int64_t table = 0, restarts = 0;  ///< part of each id: the oid at the first read, and how often numbers were reused
+  std::int64_t relation = 0;             ///< the current oid, which differs from `table` after a restore
+  std::int64_t sequence = 0;             ///< the last number that the cursor's sequence was seen to have issued
+  std::int64_t horizon = 0;              ///< all transactions with a lower id had ended by then; 0: unknown
+  std::int64_t table_file = 0, sequence_file = 0;  ///< file nodes; TRUNCATE … RESTART IDENTITY changes both
+  std::uint64_t last_checksum = 0;                 ///< XXH3 of the message of row last(); 0: unknown
 
   std::int64_t last() const { return last_; }
   const std::vector<Gap>& gaps() const { return gaps_; }
   void take(std::int64_t number);
-  /// @param writing as of now, behind the last look for new rows
+  /// @param writing looked up after the newest gap was found
   void note_writers(const Writers& writing);
-  /// All gaps were looked at again.
-  /// @param were_writing right before that
+  /// Call after all gaps were read again. @param were_writing looked up before that read
   void close_gaps(const Writers& were_writing);
-  void begin_again();
+  /// The numbers above this one are being reused.
+  void rewind(std::int64_t number);
 
   std::string str() const;
   static std::optional<Progress> parse(const std::string& text);
 
  private:
-  std::int64_t last_ = std::numeric_limits<std::int64_t>::min();
+  std::int64_t last_ = kBeforeAll;
   std::vector<Gap> gaps_;
 };
 

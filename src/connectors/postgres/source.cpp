@@ -1,187 +1,238 @@
 // SPDX-License-Identifier: Apache-2.0
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include <algorithm>
 
+#include "connectors/postgres/outbox.hpp"
 #include "connectors/postgres/postgres.hpp"
-#include "connectors/postgres/progress.hpp"
-#include "connectors/postgres/table.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/hex.hpp"
 
 namespace flexi::connectors::postgres {
 
 using core::Result;
-using drivers::postgres::quoted_name;
-using drivers::postgres::Rows;
-using drivers::postgres::Value;
 using std::chrono::milliseconds;
 
 namespace {
 
-constexpr int kMostRows = 200;  ///< that are fetched at once
-constexpr std::size_t kMostGaps = 256;
-constexpr milliseconds kPatience{30'000}, kLook{500}, kLookAtGaps{100};
+constexpr std::size_t kFirstPageRows = 256, kMaxPageRows = 16'384, kPageBytes = 1 << 20;
+constexpr std::size_t kMaxOpenGaps = 256;
+constexpr milliseconds kGapPoll{100};
 
 struct ReadOptions {
-  std::string cursor = "id", payload = "payload", listen{};
+  SourceColumns columns{};
+  std::string listen{};
   milliseconds poll{1'000};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v) {
-    v.field("cursor", cursor, "A column of integers of which each new row has more", {.never_empty = true});
-    v.field("payload", payload, "The column that is the message; where there is none, the whole row is");
-    v.field("listen", listen, "What NOTIFY names when there are new rows; the table's name unless set");
-    v.field("poll", poll, "How often to look when nobody does", {.least = 10});
+    v.field("cursor", columns.cursor, "An integer column that increases from row to row", {.never_empty = true});
+    v.field("payload", columns.payload, "The column that is the message; without it, the whole row is");
+    v.field("listen", listen, "The NOTIFY channel that announces new rows; by default the table's name");
+    v.field("poll", poll, "How often to query without a notification", {.least = 10});
     tls.describe(v);
   }
 };
 
-class Outbox final : public Source {
+std::uint64_t message_checksum(std::optional<std::string_view> message) { return message ? XXH3_64bits(message->data(), message->size()) : 1; }
+
+/// Reads one relation over one connection.
+class TableReader {
  public:
-  Outbox(TableAddress address, ReadOptions options) : address_(std::move(address)), options_(std::move(options)) {}
+  TableReader(Outbox& outbox, core::Intake& intake, Progress& progress, milliseconds poll)
+      : outbox_(outbox), intake_(intake), progress_(progress), poll_(poll) {}
 
-  Result<void> run(Intake& intake) override {
-    auto result = read(intake);
-    intake.settle(kPatience);
-    table_ = {};
-    return result;
-  }
-
-  Result<std::string> look() override {
-    FLEXI_TRY(table_, Table::open(address_));
-    FLEXI_TRY(prepare());
-    return std::string();
-  }
-
- private:
-  Result<Rows> ask(const std::string& sql, std::vector<Value> values = {}) {
-    auto rows = table_.connection->ask(sql, values, kPatience);
-    if (!rows) return about(address_, std::move(rows).error());
-    return rows;
-  }
-
-  Result<void> read(Intake& intake) {
-    FLEXI_TRY(table_, Table::open(address_));
-    FLEXI_TRY(prepare());
-    progress_ = Progress::parse(intake.position()).value_or(Progress());
-    if (progress_.table != table_.oid) progress_ = {}, progress_.table = table_.oid;
-    intake.connected();
-    while (!intake.stopping()) {
-      FLEXI_TRY(look_for_restart());
-      FLEXI_TRY(const bool more, look(intake));
+  /// Returns when the source stops or another relation has taken the name.
+  Result<void> run() {
+    while (!intake_.stopping()) {
+      FLEXI_TRY(const auto state, outbox_.state());
+      if (state.relation != outbox_.oid()) break;
+      FLEXI_TRY(bool more, adopt_relation());
+      if (more) {
+        FLEXI_TRY(follow_sequence(state));
+        FLEXI_TRY(more, read_page());
+      }
       if (!more) {
-        FLEXI_TRY(wait(intake));
+        FLEXI_TRY(outbox_.wait_for_notification(progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
       }
     }
     return core::ok();
   }
 
-  /// Checks the columns, and makes of them what is asked again and again.
-  Result<void> prepare() {
-    const auto found = table_.columns.find(options_.cursor);
-    if (found == table_.columns.end() || (found->second != "bigint" && found->second != "integer" && found->second != "smallint"))
-      return core::unavailable(address_.name + ": the column \"" + options_.cursor + "\" is " + (found == table_.columns.end() ? "not there" : found->second) +
-                               ": ?cursor= names one of integers that grow from row to row");
-    const auto cursor = "t." + quoted_name(options_.cursor);
-    const bool has_payload = table_.has(options_.payload);
-    columns_ = cursor + "::bigint AS number, coalesce(" + (has_payload ? "t." + quoted_name(options_.payload) + "::text" : "row_to_json(t)::text") +
-               ", 'null') AS payload FROM " + address_.table + " AS t WHERE " + cursor;
-    order_ = " ORDER BY " + cursor + " LIMIT " + std::to_string(kMostRows);
-    FLEXI_TRY(auto sequence,
-              ask("SELECT pg_get_serial_sequence($1::text, $2::text)", {drivers::postgres::text(address_.table), drivers::postgres::text(options_.cursor)}));
-    sequence_ = sequence.text(0, 0);
-    FLEXI_TRY(ask("LISTEN " + quoted_name(options_.listen.empty() ? address_.plain : options_.listen)));
-    return core::ok();
-  }
-
-  /// TRUNCATE … RESTART IDENTITY: the next row has a number that another had.
-  Result<void> look_for_restart() {
-    if (sequence_.empty()) return core::ok();
-    auto value = ask("SELECT CASE WHEN is_called THEN last_value ELSE 0 END::bigint FROM " + sequence_);
-    if (!value && table_.connection->state() == "42501") return sequence_.clear(), core::ok();  // it is not ours to read
-    if (!value) return value.error();
-    const auto now = value.value().integer(0, 0);
-    if (now < progress_.sequence) progress_.begin_again();
-    progress_.sequence = now;
-    return core::ok();
-  }
-
-  /// @return whether to look again at once
-  Result<bool> look(Intake& intake) {
-    if (!progress_.gaps().empty()) {
-      FLEXI_TRY(const auto writing, writers());
-      progress_.note_writers(writing);  // of those that an earlier run has left
-      FLEXI_TRY(const auto rows, rows_in_gaps());
-      if (!give(intake, rows)) return false;
-      if (rows.size() >= kMostRows) return true;
-      progress_.close_gaps(writing);
-      if (progress_.gaps().size() > kMostGaps) return false;
+ private:
+  /// Keeps the position in a restored copy of the table, and starts over in any other. @return false: it is empty, so it may be either
+  Result<bool> adopt_relation() {
+    if (progress_.relation == outbox_.oid()) return true;
+    FLEXI_TRY(const bool empty, outbox_.is_empty());
+    if (empty) return false;
+    FLEXI_TRY(bool restored, has_last_row());
+    if (restored) {
+      FLEXI_TRY(const bool inserted_again, outbox_.is_newer_than_indexes(progress_.last()));
+      restored = !inserted_again;
     }
-    FLEXI_TRY(const auto rows, ask("SELECT " + columns_ + " > $1::bigint" + order_, {drivers::postgres::number(progress_.last())}));
-    const auto gaps = progress_.gaps().size();
-    if (!give(intake, rows)) return false;
-    if (progress_.gaps().size() > gaps) {
-      FLEXI_TRY(const auto writing, writers());
-      progress_.note_writers(writing);
+    if (!restored) {
+      progress_ = {};
+      progress_.table = outbox_.oid();
     }
-    return rows.size() >= kMostRows;
-  }
-
-  Result<Rows> rows_in_gaps() {
-    std::vector<std::string> from, to;
-    for (auto& gap : progress_.gaps()) from.push_back(std::to_string(gap.from)), to.push_back(std::to_string(gap.to));
-    return ask("SELECT number, payload FROM unnest($1::bigint[], $2::bigint[]) AS gap(a, b) CROSS JOIN LATERAL (SELECT " + columns_ +
-                   " BETWEEN gap.a AND gap.b" + order_ + ") AS found ORDER BY number LIMIT " + std::to_string(kMostRows),
-               {drivers::postgres::text_array(from), drivers::postgres::text_array(to)});
-  }
-
-  /// Who writes has locked the table before his row gets its number.
-  Result<Progress::Writers> writers() {
-    FLEXI_TRY(const auto rows, ask("SELECT virtualtransaction::text FROM pg_locks WHERE locktype = 'relation' AND relation = " + std::to_string(table_.oid) +
-                                   "::oid AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) "
-                                   "AND mode NOT IN ('AccessShareLock', 'RowShareLock')"));
-    Progress::Writers writing;
-    for (int row = 0; row < rows.size(); ++row) writing.emplace(rows.text(row, 0));
-    return writing;
-  }
-
-  bool give(Intake& intake, const Rows& rows) {
-    for (int row = 0; row < rows.size(); ++row) {
-      const auto number = rows.integer(row, 0);
-      progress_.take(number);
-      core::Json payload{std::string(rows.text(row, 1))};
-      auto content = content_of(payload);
-      Incoming incoming{.content = content ? std::move(content).value() : Content{.bytes = std::move(payload.text)}};
-      incoming.place = std::to_string(table_.oid) + " " + std::to_string(progress_.restarts) + " " + std::to_string(number);
-      incoming.order = static_cast<std::uint64_t>(number);
-      incoming.position = progress_.str();
-      if (!intake.give(std::move(incoming))) return false;
-    }
+    progress_.relation = outbox_.oid();
+    progress_.sequence = Progress::kBeforeAll;
+    progress_.sequence_file = 0;
+    changed_ = true;
     return true;
   }
 
-  Result<void> wait(Intake& intake) {
-    auto left = progress_.gaps().empty() ? options_.poll : std::min(options_.poll, kLookAtGaps);
-    while (left > milliseconds(0) && !intake.stopping()) {
-      const auto now = std::min(left, kLook);
-      auto told = table_.connection->wait_for_notice(now);
-      if (!told) return about(address_, std::move(told).error());
-      if (told.value()) break;
-      left -= now;
+  Result<bool> has_last_row() {
+    bool found = false;
+    if (progress_.last_checksum == 0) return false;
+    const auto compare = [&](std::int64_t number, auto message) { found = number == progress_.last() && message_checksum(message) == progress_.last_checksum; };
+    FLEXI_TRY(outbox_.read_after(progress_.last() - 1, 1, compare));
+    return found;
+  }
+
+  /// After setval() or RESTART, new rows may have numbers that were already read.
+  Result<void> follow_sequence(const Outbox::State& state) {
+    if (!state.sequence) return core::ok();
+    const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;  // a partitioned table has none
+    const bool truncated = progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
+    if (truncated || *state.sequence < progress_.sequence) {
+      FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
+      if (position < progress_.last()) progress_.rewind(position);
+      changed_ = true;
     }
+    progress_.sequence = *state.sequence;
+    progress_.horizon = state.horizon;
+    progress_.table_file = state.table_file;
+    progress_.sequence_file = state.sequence_file;
     return core::ok();
+  }
+
+  Result<std::int64_t> last_unaffected_number(std::int64_t sequence, bool truncated) {
+    if (!truncated && sequence >= progress_.last()) {
+      FLEXI_TRY(const bool unchanged, has_last_row());
+      if (unchanged) return progress_.last();
+    }
+    if (progress_.horizon == 0) return Progress::kBeforeAll;
+    FLEXI_TRY(const auto number, outbox_.last_row_before(progress_.horizon, std::min(sequence, progress_.last())));
+    return number.value_or(Progress::kBeforeAll);
+  }
+
+  /// @return whether more rows are ready
+  Result<bool> read_page() {
+    const auto add_row = [this](std::int64_t number, auto message) { add(number, message); };
+    partition_ = std::to_string(progress_.table) + " " + std::to_string(progress_.restarts);
+    if (!progress_.gaps().empty()) {
+      FLEXI_TRY(const auto writing, outbox_.writers());
+      progress_.note_writers(writing);
+      FLEXI_TRY(outbox_.read_gaps(progress_.gaps(), page_limit_, add_row));
+      if (end_page()) return true;
+      // A replaced table yields no rows, which must not close the gaps.
+      FLEXI_TRY(const auto state, outbox_.state());
+      if (state.relation != outbox_.oid()) return true;
+      progress_.close_gaps(writing);
+      if (progress_.gaps().size() > kMaxOpenGaps) return false;
+    }
+    FLEXI_TRY(outbox_.read_after(progress_.last(), page_limit_, add_row));
+    return end_page();
+  }
+
+  /// Pushes the page and sizes the next one. @return whether the page was full
+  bool end_page() {
+    const bool full = page_rows_ >= page_limit_;
+    push();
+    if (page_rows_ > 0) page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
+    if (const auto capacity = intake_.capacity(); capacity > 0) page_limit_ = std::min(page_limit_, capacity);
+    page_rows_ = page_bytes_ = 0;
+    return full;
+  }
+
+  void add(std::int64_t number, std::optional<std::string_view> message) {
+    if (number > progress_.last()) progress_.last_checksum = message_checksum(message);
+    progress_.take(number);
+    core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number)};
+    if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
+    if (outbox_.is_binary()) add_bytes(message, origin);
+    else add_text(message.value_or(""), origin);
+    changed_ = true;
+    ++page_rows_;
+    page_bytes_ += message.value_or("").size();
+    unpushed_bytes_ += message.value_or("").size();
+    // push() can block, and the open query holds a snapshot and a lock. So it is called here only if the page is much larger than expected.
+    if (unpushed_bytes_ > 4 * kPageBytes) push();
+  }
+
+  void add_text(std::string_view text, const core::Origin& origin) {
+    if (text.find("$message") != text.npos) {
+      if (const auto content = drivers::wire::content_of(core::Json{std::string(text)})) {
+        std::string headers;
+        intake_.add(drivers::wire::view_of(content.value(), headers), origin);
+        return;
+      }
+    }
+    intake_.add({.value = text}, origin);
+  }
+
+  void add_bytes(std::optional<std::string_view> bytes, core::Origin origin) {
+    // Digest ids cover the text form of a bytea.
+    const std::string text = !needs_dedup_keys_ ? "" : bytes ? "\\x" + runtime::to_hex(*bytes) : "null";
+    const core::Record text_form{.value = text};
+    if (needs_dedup_keys_) origin.stable_form = &text_form;
+    intake_.add({.value = bytes}, origin);
+  }
+
+  void push() {
+    if (!std::exchange(changed_, false)) return;
+    intake_.push(progress_.str());
+    needs_dedup_keys_ = intake_.needs_dedup_keys();
+    unpushed_bytes_ = 0;
+  }
+
+  Outbox& outbox_;
+  core::Intake& intake_;
+  Progress& progress_;
+  const milliseconds poll_;
+  std::string partition_, dedup_key_;
+  std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
+  bool changed_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
+};
+
+class TableSource final : public core::Source {
+ public:
+  TableSource(TableAddress address, ReadOptions options) : address_(std::move(address)), options_(std::move(options)) {}
+
+  Result<void> run(core::Intake& intake) override {
+    auto progress = Progress::parse(intake.checkpoint()).value_or(Progress());
+    while (!intake.stopping())
+      if (auto result = read_relation(intake, progress); !result && !intake.stopping()) return result;
+    return core::ok();
+  }
+
+  bool redelivers() const override { return false; }
+
+  Result<std::string> probe() override {
+    const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
+    FLEXI_TRY(Outbox::open(address_, options_.columns, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    return std::string();
+  }
+
+ private:
+  Result<void> read_relation(core::Intake& intake, Progress& progress) {
+    FLEXI_TRY(auto outbox, Outbox::open(address_, options_.columns, [&intake] { return intake.stopping(); }));
+    FLEXI_TRY(outbox.listen(options_.listen.empty() ? address_.plain : options_.listen));
+    intake.report_connected();
+    return TableReader(outbox, intake, progress, options_.poll).run();
   }
 
   const TableAddress address_;
   const ReadOptions options_;
-  Table table_;
-  std::string columns_, order_, sequence_;
-  Progress progress_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> make_source(const Endpoint& from) {
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   ReadOptions options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto address, TableAddress::of(from, options.tls));
-  return std::unique_ptr<Source>(std::make_unique<Outbox>(std::move(address), std::move(options)));
+  return std::unique_ptr<core::Source>(std::make_unique<TableSource>(std::move(address), std::move(options)));
 }
 
 }  // namespace flexi::connectors::postgres

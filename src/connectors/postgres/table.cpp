@@ -15,7 +15,19 @@ constexpr std::uint16_t kPort = 5432;
 constexpr std::chrono::milliseconds kConnect{3'000}, kLookUp{1'500};
 constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";  // libpq before 16 finds the system's only so
 
-/// What the server's words about a connection mean here.
+/// Follows domains down to their base types.
+constexpr const char* kDescribeColumns = R"(
+WITH RECURSIVE resolved(relation, name, declared, generated, type, modifier) AS (
+  SELECT attrelid, attname::text, format_type(atttypid, atttypmod),
+         to_jsonb(a) ->> 'attidentity' = 'a' OR to_jsonb(a) ->> 'attgenerated' <> '', atttypid, atttypmod
+  FROM pg_attribute a WHERE attrelid = to_regclass($1::text) AND attnum > 0 AND NOT attisdropped
+  UNION ALL
+  SELECT relation, name, declared, generated, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
+SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_type(type, -1),
+       CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory = 'S', generated
+FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
+
+/// Explains why the server refused a connection.
 std::string meaning_of(const std::string& state, const std::map<std::string, std::string>& keywords) {
   if (state == "3D000") return "there is no database \"" + keywords.at("dbname") + "\"";
   if (state == "42501") return "the user may not connect to this database";
@@ -28,14 +40,19 @@ std::string meaning_of(const std::string& state, const std::map<std::string, std
 void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
   v.field("sslmode", sslmode, "As libpq has it: verify-full checks the server's certificate",
           {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
-  v.field("sslrootcert", sslrootcert, "Certificates to check it by; the system's unless set");
+  v.field("sslrootcert", sslrootcert, "Certificates to check it by; by default the system's");
+  v.field("sslcert", sslcert, "The client certificate's file");
+  v.field("sslkey", sslkey, "The file of its private key");
+  v.field("channel_binding", channel_binding, "require: bind the SCRAM login to the TLS connection");
 }
 
-Result<TableAddress> TableAddress::of(const Endpoint& endpoint, const Tls& tls) {
+Result<TableAddress> TableAddress::of(const drivers::Endpoint& endpoint, const Tls& tls) {
   const auto slash = endpoint.path.find('/');
   const auto table = slash == endpoint.path.npos ? std::string() : endpoint.path.substr(slash + 1);
   if (slash == 0 || table.empty() || table.find('/') != table.npos)
     return endpoint.wrong("names no table: write postgres://user:password@host/database/table, or schema.table");
+  if (const auto& binding = tls.channel_binding; !binding.empty() && binding != "disable" && binding != "prefer" && binding != "require")
+    return endpoint.wrong("option channel_binding must be disable, prefer or require");
   const auto dot = table.find('.');
   TableAddress address{.name = endpoint.name, .plain = table.substr(dot + 1)};  // npos + 1 is 0
   address.table = dot == table.npos ? quoted_name(table) : quoted_name(table.substr(0, dot)) + "." + quoted_name(address.plain);
@@ -49,7 +66,10 @@ Result<TableAddress> TableAddress::of(const Endpoint& endpoint, const Tls& tls) 
     keywords["sslmode"] = tls.sslmode;
     if (!tls.sslrootcert.empty()) keywords["sslrootcert"] = tls.sslrootcert;
     else if (tls.sslmode.starts_with("verify")) keywords["sslrootcert"] = kCertificates;
-    // Of several one takes writes.
+    if (!tls.sslcert.empty()) keywords["sslcert"] = tls.sslcert;
+    if (!tls.sslkey.empty()) keywords["sslkey"] = tls.sslkey;
+    if (!tls.channel_binding.empty()) keywords["channel_binding"] = tls.channel_binding;
+    // Selects the primary.
     if (endpoint.hosts.size() > 1) keywords["target_session_attrs"] = "read-write";
     address.hosts.push_back(std::move(keywords));
   }
@@ -61,12 +81,12 @@ core::Error about(const TableAddress& address, core::Error error) {
   return error;
 }
 
-Result<Table> Table::open(const TableAddress& address) {
+Result<Table> Table::open(const TableAddress& address, const std::function<bool()>& interrupted) {
   Table table;
   Result<void> failure = core::ok();
   for (auto& keywords : address.hosts) {
     std::string state;
-    auto opened = BlockingConnection::open(keywords, kConnect, state);
+    auto opened = BlockingConnection::open(keywords, kConnect, state, interrupted);
     if (opened) {
       table.connection = std::move(opened).value();
       break;
@@ -75,9 +95,12 @@ Result<Table> Table::open(const TableAddress& address) {
     failure = about(address, std::move(opened).error());
   }
   if (!table.connection) return failure.error();
-  auto found = table.connection->ask("SELECT a.attrelid::bigint, a.attname::text, format_type(a.atttypid, NULL) FROM pg_attribute a "
-                                     "WHERE a.attrelid = to_regclass($1::text) AND a.attnum > 0 AND NOT a.attisdropped",
-                                     {drivers::postgres::text(address.table)}, kLookUp);
+  FLEXI_TRY(table.describe(address));
+  return table;
+}
+
+Result<void> Table::describe(const TableAddress& address) {
+  auto found = connection->ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) {
     found.error().sent = core::Sent::no;
     return about(address, std::move(found).error());
@@ -86,9 +109,22 @@ Result<Table> Table::open(const TableAddress& address) {
   if (rows.size() == 0)
     return core::unavailable(address.name + ": there is no such table. This would do: CREATE TABLE " + address.table +
                              " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
-  table.oid = rows.integer(0, 0);
-  for (int row = 0; row < rows.size(); ++row) table.columns.emplace(rows.text(row, 1), rows.text(row, 2));
-  return table;
+  oid = rows.integer(0, 0);
+  kind = rows.text(0, 1).front();
+  has_row_security = rows.integer(0, 2) != 0;
+  columns.clear();
+  for (int row = 0; row < rows.size(); ++row)
+    columns[std::string(rows.text(row, 3))] = {.declared_type = std::string(rows.text(row, 4)),
+                                               .base_type = std::string(rows.text(row, 5)),
+                                               .max_length = static_cast<std::size_t>(rows.integer(row, 6)),
+                                               .is_string = rows.integer(row, 7) != 0,
+                                               .is_generated = rows.integer(row, 8) != 0};
+  return core::ok();
+}
+
+const Column* Table::find(std::string_view name) const {
+  const auto found = columns.find(name);
+  return found == columns.end() ? nullptr : &found->second;
 }
 
 }  // namespace flexi::connectors::postgres

@@ -1,45 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "connectors/driver_names.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/postgres/blocking_connection.hpp"
 
 namespace flexi::connectors::postgres {
 
-/// Where a table is, and how to get there.
+namespace pg = drivers::postgres;
+
 struct TableAddress {
   std::string name{};   ///< Endpoint::name
-  std::string table{};  ///< as in SQL, quoted
-  std::string plain{};  ///< its own name alone
+  std::string table{};  ///< quoted for SQL
+  std::string plain{};  ///< without schema and quotes
   std::vector<std::map<std::string, std::string>> hosts{};  ///< libpq's keywords for each
 
   struct Tls {
-    std::string sslmode = "prefer", sslrootcert{};
+    std::string sslmode = "prefer", sslrootcert{}, sslcert{}, sslkey{}, channel_binding{};
     void describe(runtime::OptionVisitor& v);
   };
-  /// @return invalid_argument where there is no table
-  static core::Result<TableAddress> of(const Endpoint& endpoint, const Tls& tls);
+  /// @return invalid_argument if the address names no table
+  static core::Result<TableAddress> of(const drivers::Endpoint& endpoint, const Tls& tls);
 };
 
-/// A table that is there, and a connection to it.
+struct Column {
+  std::string declared_type;
+  /// Without domains and length. An explicit cast to a type with a length truncates silently, whereas an assignment fails.
+  std::string base_type;
+  std::size_t max_length = 0;  ///< of a string type; 0: unlimited
+  bool is_string = false;
+  bool is_generated = false;  ///< GENERATED ALWAYS
+};
+
+/// An existing table or view, and a connection to its database.
 struct Table {
-  std::unique_ptr<drivers::postgres::BlockingConnection> connection;
+  std::unique_ptr<pg::BlockingConnection> connection;
   std::int64_t oid = 0;
-  std::map<std::string, std::string, std::less<>> columns{};  ///< and their types
+  char kind = 0;  ///< pg_class.relkind
+  bool has_row_security = false;
+  std::map<std::string, Column, std::less<>> columns{};
 
-  /// @return unavailable, nothing was sent: which server or table, and what to do
-  static core::Result<Table> open(const TableAddress& address);
-  bool has(std::string_view column) const { return columns.contains(column); }
-  const std::string& type_of(std::string_view column) const { return columns.find(column)->second; }
+  /// @return unavailable, naming the server or the table and the remedy
+  static core::Result<Table> open(const TableAddress& address, const std::function<bool()>& interrupted = {});
+  /// Reads the definition again.
+  core::Result<void> describe(const TableAddress& address);
+  /// Null: there is no such column.
+  const Column* find(std::string_view name) const;
+  bool stores_rows() const { return kind == 'r' || kind == 'p'; }
 };
 
-/// `error` as one about this table.
+/// Prefixes the error's message with the address.
 core::Error about(const TableAddress& address, core::Error error);
 
 }  // namespace flexi::connectors::postgres

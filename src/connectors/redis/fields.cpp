@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/redis/fields.hpp"
 
-#include <algorithm>
+#include <utility>
 
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
@@ -10,59 +10,60 @@ namespace flexi::connectors::redis {
 
 namespace {
 
-constexpr std::string_view kKey = "key", kType = "type";
+constexpr std::string_view kKeyField = "key", kTypeField = "type";
 
-/// Bytes that are no text stand there as in "$message".
-std::string object_of(std::span<const Field> fields) {
+std::string json_object_of(std::span<const Token> fields) {
   runtime::JsonWriter out;
   out.begin_object();
-  for (auto& [name, value] : fields) {
-    out.key(name);
-    if (runtime::is_utf8(value)) {
-      out.value(value);
-      continue;
-    }
-    std::string base64;
-    runtime::append_base64(base64, value);
-    out.begin_object().field("base64", std::string_view(base64)).end_object();
+  for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
+    const auto value = fields[i + 1].text;
+    out.key(fields[i].text);
+    if (runtime::is_utf8(value)) out.value(value);
+    else out.begin_object().field("base64", runtime::base64_encode(value)).end_object();
   }
   return out.end_object().take();
 }
 
+bool has_header(const core::Record& record, std::string_view name) {
+  for (const auto& header : record.headers)
+    if (header.name == name) return true;
+  return false;
+}
+
 }  // namespace
 
-std::vector<Field> fields_of(const Content& content, std::string_view body) {
-  std::vector<Field> fields{{body, content.bytes}};
-  const auto add = [&](std::string_view name, std::string_view value) {
-    const bool taken = std::any_of(content.headers.begin(), content.headers.end(), [name](auto& header) { return header.first == name; });
-    if (name != body && (taken || !value.empty())) fields.emplace_back(name, value);
+std::size_t append_fields(std::string& out, const core::Record& record) {
+  append_word(out, record.value_bytes());
+  std::size_t words = 1;
+  const auto append = [&](std::string_view name, std::string_view value) {
+    append_word(out, name);
+    append_word(out, value);
+    words += 2;
   };
-  add(kKey, content.key);
-  add(kType, content.type);
-  for (auto& [name, value] : content.headers) fields.emplace_back(name, value);
-  return fields;
+  if (!record.key_bytes().empty() || has_header(record, kKeyField)) append(kKeyField, record.key_bytes());
+  if (!record.content_type.empty() || has_header(record, kTypeField)) append(kTypeField, record.content_type);
+  for (const auto& header : record.headers) append(header.name, header.value.value_or(""));
+  return words;
 }
 
-Content content_of(std::span<const Field> fields, std::string_view body) {
-  Content content;
-  bool has_body = false, has_key = false, has_type = false;
-  for (auto& [name, value] : fields) {
-    if (name == body && !std::exchange(has_body, true)) content.bytes = value;
-    else if (name == kKey && !std::exchange(has_key, true)) content.key = value;
-    else if (name == kType && !std::exchange(has_type, true)) content.type = value;
-    else content.headers.emplace_back(name, value);
+core::Record record_of(std::span<const Token> fields, std::string_view value_field, std::string& buffer) {
+  core::Record record;
+  bool has_type = false;
+  buffer.clear();
+  for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
+    const auto name = fields[i].text, value = fields[i + 1].text;
+    if (name == value_field && !record.value) record.value = value;
+    else if (name == kKeyField && !record.key) record.key = value;
+    else if (name == kTypeField && !std::exchange(has_type, true)) record.content_type = value;
+    else core::append_header(buffer, {name, value});
   }
-  return has_body ? content : Content{.bytes = object_of(fields)};
-}
-
-/// Source: Redis cluster specification, "Hash tags"
-std::string known_key(std::string_view stream, std::string_view action, std::string_view id) {
-  const auto open = stream.find('{');
-  const auto close = open == stream.npos ? stream.npos : stream.find('}', open);
-  const bool tagged = close != stream.npos && close > open + 1;
-  std::string key("flexiconnect:");
-  key.append(tagged ? "" : "{").append(stream).append(tagged ? ":" : "}:");
-  return key.append(action.substr(0, action.find('@'))).append(":").append(id);
+  if (!record.value) {
+    buffer = json_object_of(fields);
+    return {.value = buffer};
+  }
+  if (record.key_bytes().empty()) record.key.reset();
+  record.headers = {buffer};
+  return record;
 }
 
 }  // namespace flexi::connectors::redis

@@ -3,6 +3,6 @@
 
 namespace flexi::connectors::redis {
 
-const EndpointKind kKind{.schemes = {"redis", "rediss"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{.schemes = {"redis", "rediss"}, .source = make_source, .destination = make_destination};
 
 }  // namespace flexi::connectors::redis

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/redis/server.hpp"
 
-#include "connectors/redis/libhiredis.hpp"
 #include "runtime/net/address.hpp"
 
 namespace flexi::connectors::redis {
@@ -12,7 +11,7 @@ constexpr std::uint16_t kPort = 6379;
 
 }  // namespace
 
-core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& options) {
+core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options) {
   if (endpoint.path.empty()) return endpoint.wrong("names no stream: write redis://localhost:6379/orders");
   if (options.field == "key" || options.field == "type") return endpoint.wrong("option field can't be " + options.field + ", which has a meaning of its own");
   const bool secure = endpoint.scheme == "rediss";
@@ -25,7 +24,6 @@ core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& op
                 .database = options.database};
   for (auto& host : server.hosts)
     if (auto authority = runtime::net::parse_authority(host, kPort); !authority) return endpoint.wrong(authority.error().message);
-  if (!libhiredis.is_there()) return core::unimplemented(endpoint.name + " wants the library hiredis: install libhiredis0.14");
   if (secure) {
     FLEXI_TRY(server.tls, runtime::net::Tls::make(runtime::net::Tls::End::client, options.tls.files, {}, runtime::LogSink::none()));
   }

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "connectors/driver_names.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/endpoint/endpoint_tls.hpp"
 #include "runtime/net/tls.hpp"
@@ -16,7 +15,7 @@ namespace flexi::connectors::redis {
 struct CommonOptions {
   std::string field = "data";
   std::int64_t database = 0;
-  EndpointTls tls{};
+  drivers::EndpointTls tls{};
 
   void describe(runtime::OptionVisitor& v) {
     v.field("field", field, "The field of an entry that has the message itself", {.never_empty = true});
@@ -36,7 +35,7 @@ struct Server {
 };
 
 /// @param options as the endpoint's have been read
-/// @return invalid_argument that says what is wrong with the address, or unimplemented where the library is not installed
-core::Result<Server> server_of(const Endpoint& endpoint, const CommonOptions& options);
+/// @return invalid_argument that says what is wrong with the address
+core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options);
 
 }  // namespace flexi::connectors::redis

@@ -1,77 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <chrono>
+#include <functional>
 #include <initializer_list>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "connectors/redis/resp.hpp"
 #include "connectors/redis/server.hpp"
-#include "core/handler.hpp"
-#include "runtime/net/stream.hpp"
-
-struct redisReader;
-struct redisReply;
+#include "drivers/tcp/buffered_socket.hpp"
 
 namespace flexi::connectors::redis {
 
-struct FreeReply {
-  void operator()(redisReply* reply) const;
-};
-using Reply = std::unique_ptr<redisReply, FreeReply>;
+using drivers::tcp::Clock;
 
-/// A connection to the one of the hosts that takes writes. Commands are collected, sent together, and answered in their order.
+/// Never empty. Valid until the session's next read.
+using Reply = std::span<const Token>;
+
+/// A connection to the primary among the configured hosts. Commands are pipelined, and replies are read in order.
+/// After an error, close() it: replies may be outstanding.
 /// Lifetime/threads: one thread, which it blocks
 class Session {
  public:
-  using Clock = std::chrono::steady_clock;
-
-  explicit Session(Server server);
-  ~Session();
+  explicit Session(Server server) : server_(std::move(server)) {}
 
   const Server& server() const { return server_; }
-  bool is_open() const { return stream_ && stream_->socket().is_open(); }
-  /// Signs in at the first host that answers; nothing where it is open.
-  /// @return unavailable with each host and why, permission_denied where the login is refused
-  core::Result<void> open(Clock::time_point until);
+  /// Also notices that the server has closed an idle connection.
+  bool is_open() { return socket_ && socket_->receive({}) && socket_->input().empty(); }
+  /// Connects and authenticates.
+  /// @param interrupted see BufferedSocket
+  core::Result<void> open(Clock::time_point deadline, const std::function<bool()>& interrupted = {});
+  void close() { socket_.reset(); }
 
-  void add(std::span<const std::string_view> words);
-  void add(std::initializer_list<std::string_view> words) { add(std::span(words.begin(), words.size())); }
-  /// Sends what was added. @param replies  gets the answers, as many as there are
-  /// @return unavailable (sent=maybe) unless all have come; the connection is closed then
-  core::Result<void> exchange(std::vector<Reply>& replies, Clock::time_point until);
-  /// One command and its answer. @return as exchange(), and what error_of() makes of an error
-  core::Result<Reply> call(std::initializer_list<std::string_view> words, Clock::time_point until);
+  /// Encoded commands, which the next read() sends.
+  std::string& output() { return socket_->output(); }
+  void queue(std::initializer_list<std::string_view> words);
+  /// @return an error reply as classify() has it; unavailable with Sent::maybe if the connection failed
+  core::Result<Reply> read(Clock::time_point deadline, Extent extent = Extent::value);
+  core::Result<Reply> call(std::initializer_list<std::string_view> words, Clock::time_point deadline);
 
-  /// Source::look(): what the server may lose of what it has confirmed, where it says how it keeps its data.
-  core::Result<std::string> look();
+  /// @return a warning if the server's persistence settings can lose confirmed writes
+  core::Result<std::string> probe();
 
-  /// What an answer says that is an error; nothing where it is none. Where another host is to be asked, the connection is closed.
-  std::optional<core::Error> error_of(const redisReply& reply);
+  /// Converts an error reply. A redirection also selects the host for the next open().
+  core::Error classify(std::string_view reply);
 
  private:
-  struct FreeReader {
-    void operator()(redisReader* reader) const;
-  };
-  void wait(core::awaitable<void> work, Clock::time_point until);
-  core::awaitable<void> dial(std::string host, Clock::time_point until, core::Result<void>& result);
-  core::awaitable<void> transfer(std::vector<Reply>& replies, std::string& failure);
-  core::Result<void> sign_in(Clock::time_point until);
-  bool take_reply(std::vector<Reply>& replies, std::string& failure);
-  void close();
+  core::Result<Reply> read_unchecked(Clock::time_point deadline, Extent extent = Extent::value);
+  core::Result<void> connect(const std::string& host, Clock::time_point deadline);
+  core::Result<void> authenticate(Clock::time_point deadline);
+  void redirect(std::string_view host);
 
   Server server_;
-  std::size_t first_ = 0;  ///< of the hosts: the one to begin with
-  boost::asio::io_context context_;
-  std::optional<runtime::net::Stream> stream_;
-  std::unique_ptr<redisReader, FreeReader> reader_;
-  std::string out_;
-  std::size_t expected_ = 0;
+  std::size_t preferred_host_ = 0;
+  std::optional<drivers::tcp::BufferedSocket> socket_;
+  Tokens tokens_;
 };
 
 }  // namespace flexi::connectors::redis

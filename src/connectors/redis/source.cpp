@@ -1,27 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
+// Reads a stream as a member of a consumer group.
+//
+// Invariants
+//   - An entry is acknowledged only after the intake has committed it.
+//   - The checkpoint is the consumer's name. It is committed before the first read, so that a restart finds the pending entries.
+//   - Every connection reads this consumer's pending entries before any new one.
+//
+// Redis does not record when a stream was created. An idle consumer "flexiconnect-stream:RANDOM", which is deleted with the stream,
+// distinguishes it from an earlier stream that had the same name and entry ids.
+
 #include <unistd.h>
 
 #include <algorithm>
 #include <deque>
 
 #include "connectors/redis/fields.hpp"
-#include "connectors/redis/libhiredis.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/redis/session.hpp"
 #include "core/message_id.hpp"
+#include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::redis {
 
 using core::Result;
+using drivers::tcp::parse_decimal;
 using std::chrono::milliseconds;
-using Clock = Session::Clock;
 
 namespace {
 
-constexpr std::chrono::seconds kAnswer{5}, kSettle{30};
-constexpr milliseconds kBlock{500};
-constexpr std::string_view kNew = ">", kOldest = "0-0";
-constexpr std::size_t kMostEntries = 1000, kBytesAtOnce = std::size_t{8} << 20;
+constexpr milliseconds kReplyTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kCommitWait{10};
+constexpr std::string_view kNewEntries = ">", kFirstId = "0-0";
+constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kReadGrowth = 8;
+constexpr unsigned kCounterBits = 20;  ///< of Origin::sequence; the others hold the time of the entry id
 
 struct SourceOptions : CommonOptions {
   std::string group;
@@ -29,13 +39,13 @@ struct SourceOptions : CommonOptions {
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("group", group, "The consumer group: each message goes to one consumer of it", {.never_empty = true});
-    v.field("claim_after", claim_after, "Messages that another consumer took and left unanswered for so long are taken over", {.least = milliseconds(100)});
+    v.field("group", group, "The consumer group; each message goes to one of its members", {.never_empty = true});
+    v.field("claim_after", claim_after, "Messages that another consumer has left unacknowledged for this long are claimed", {.least = milliseconds(100)});
   }
 };
 
-/// Makes the group where there is none, and says what tells this stream from one that was deleted: a consumer without messages, which goes with it.
-constexpr std::string_view kOpenGroup = R"(
+/// Creates the group if necessary, and returns the stream's identity.
+constexpr std::string_view kOpenGroupScript = R"(
 local made = redis.pcall('XGROUP', 'CREATE', KEYS[1], ARGV[1], '0', 'MKSTREAM')
 if made.err and not made.err:find('BUSYGROUP', 1, true) then return made end
 for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
@@ -44,190 +54,239 @@ end
 redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], ARGV[1], ARGV[2])
 return ARGV[2])";
 
-std::string_view text_of(const redisReply& reply) { return {reply.str, reply.len}; }
+/// Returns by how many the removed entries exceed those that the group has read, and corrects the group's counter so that they are reported once.
+/// Returns nil if the server (before 7.0) or the login cannot tell.
+constexpr std::string_view kCountLostScript = R"(
+local function fields(list)
+  local map = {}
+  for i = 1, #list, 2 do map[list[i]] = list[i + 1] end
+  return map
+end
+local stream = fields(redis.pcall('XINFO', 'STREAM', KEYS[1]))
+if not stream['entries-added'] then return false end
+local removed = stream['entries-added'] - stream.length
+if removed == 0 then return 0 end
+for _, list in ipairs(redis.pcall('XINFO', 'GROUPS', KEYS[1])) do
+  local group = fields(list)
+  if group.name == ARGV[1] then
+    local lost = removed - (group['entries-read'] or removed)
+    if lost <= 0 then return 0 end
+    return not redis.pcall('XGROUP', 'SETID', KEYS[1], ARGV[1], group['last-delivered-id'], 'ENTRIESREAD', removed).err and lost
+  end
+end
+return false)";
 
-std::size_t size_of(const redisReply& reply) {
-  auto size = reply.len;
-  for (std::size_t i = 0; i < reply.elements; ++i) size += size_of(*reply.element[i]);
-  return size;
-}
-
-/// Whose name nobody else has; the same as long as our data folder lives, for what it took and did not answer is its own.
-std::string new_consumer() {
+std::string new_consumer_name() {
   char host[256] = {};
   ::gethostname(host, sizeof host - 1);
   return std::string(host) + ":" + core::MessageId::generate().str();
 }
 
-/// "1797881797883-2": milliseconds, and a number within them.
-std::uint64_t order_of(const std::string& id) {
-  char* end = nullptr;
-  const auto time = std::strtoull(id.c_str(), &end, 10);
-  return time << 20 | (*end == '-' ? std::strtoull(end + 1, nullptr, 10) & 0xfffff : 0);
-}
+/// Reads one incarnation of the stream over one connection.
+class GroupReader {
+ public:
+  /// Everything added to the intake so far must be committed.
+  GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake)
+      : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)), intake_(intake),
+        added_(intake.committed_count()), acknowledged_(added_) {}
 
-class RedisSource final : public Source {
+  /// @return not_found if the stream or the group has been deleted
+  Result<void> run() {
+    FLEXI_TRY(session_.open(deadline(), [this] { return intake_.stopping(); }));
+    const auto candidate = "flexiconnect-stream:" + core::MessageId::generate().str();
+    FLEXI_TRY(const auto identity, session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
+    identity_ = identity.front().text;
+    intake_.report_connected();
+    while (!intake_.stopping()) {
+      FLEXI_TRY(step());
+    }
+    intake_.flush(kFinalCommitTimeout);
+    return skip_replies(queue_acks());
+  }
+
+ private:
+  /// Entries that are acknowledged together, once the intake has committed `end` records.
+  struct PendingAck {
+    std::string ids{};  ///< encoded words
+    std::size_t count = 0;
+    std::uint64_t end = 0;
+  };
+
+  static Clock::time_point deadline() { return Clock::now() + kReplyTimeout; }
+
+  Result<void> step() {
+    const auto acks = queue_acks();
+    const auto count = std::min({read_size_, intake_.capacity(), core::Intake::kMaxUnacknowledged - static_cast<std::size_t>(added_ - acknowledged_)});
+    const bool claim_due = read_from_ == kNewEntries && Clock::now() >= next_claim_;
+    if (count > 0 && !claim_due) return read(count, acks);
+    FLEXI_TRY(skip_replies(acks));
+    if (!pending_.empty()) intake_.wait_committed(pending_.front().end, kIdleWait);  // XAUTOCLAIM would return our own pending entries too
+    else if (count == 0) intake_.sleep(kCommitWait);
+    else return claim(count);
+    return core::ok();
+  }
+
+  /// @return the number of commands
+  std::size_t queue_acks() {
+    std::size_t commands = 0;
+    auto& out = session_.output();
+    for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed; pending_.pop_front(), ++commands) {
+      append_word_count(out, 3 + pending_.front().count);
+      append_word(out, "XACK");
+      append_word(out, stream_);
+      append_word(out, options_.group);
+      out += pending_.front().ids;
+      acknowledged_ = pending_.front().end;
+    }
+    return commands;
+  }
+
+  Result<void> skip_replies(std::size_t count) {
+    for (; count > 0; --count) {
+      FLEXI_TRY(session_.read(deadline()));
+    }
+    return core::ok();
+  }
+
+  /// Nil counts as empty.
+  Result<std::size_t> read_array_size() {
+    FLEXI_TRY(const auto header, session_.read(deadline(), Extent::header));
+    return header.front().elements;
+  }
+
+  /// XREADGROUP replies with nil or [[stream, entries]].
+  Result<void> read(std::size_t count, std::size_t queued_acks) {
+    if (can_count_lost_) session_.queue({"EVAL", kCountLostScript, "1", stream_, options_.group});
+    const auto block = std::to_string((pending_.empty() ? kIdleWait : kCommitWait).count());
+    session_.queue({"XREADGROUP", "GROUP", options_.group, consumer_, "COUNT", std::to_string(count), "BLOCK", block, "STREAMS", stream_, read_from_});
+    FLEXI_TRY(skip_replies(queued_acks));
+    if (can_count_lost_) {
+      FLEXI_TRY(const auto reply, session_.read(deadline()));
+      const auto lost = parse_decimal(reply.front().text);
+      can_count_lost_ = lost.has_value();
+      if (lost > 0U) intake_.report_lost(*lost, "the stream was trimmed before the entries were read");
+    }
+    FLEXI_TRY(const auto streams, read_array_size());
+    std::size_t entries = 0;
+    if (streams > 0) {
+      FLEXI_TRY(read_array_size());
+      FLEXI_TRY(skip_replies(1));
+      FLEXI_TRY(entries, read_entries());
+    }
+    if (read_from_ != kNewEntries) read_from_ = entries == 0 ? kNewEntries : last_id_;
+    return core::ok();
+  }
+
+  /// XAUTOCLAIM replies with [next id, entries], followed since 7.0 by the ids of deleted entries.
+  Result<void> claim(std::size_t count) {
+    const auto min_idle = std::to_string(options_.claim_after.count());
+    session_.queue({"XAUTOCLAIM", stream_, options_.group, consumer_, min_idle, claim_from_, "COUNT", std::to_string(count)});
+    FLEXI_TRY(const auto parts, read_array_size());
+    FLEXI_TRY(const auto next, session_.read(deadline()));
+    claim_from_ = next.front().text;
+    if (claim_from_ == kFirstId) next_claim_ = Clock::now() + options_.claim_after / 2;
+    FLEXI_TRY(read_entries());
+    return skip_replies(parts > 2 ? parts - 2 : 0);
+  }
+
+  /// Reads [[id, [name, value, …]], …] entry by entry, so that memory does not depend on the size of the reply.
+  Result<std::size_t> read_entries() {
+    FLEXI_TRY(const auto count, read_array_size());
+    std::size_t bytes = 1, deleted = 0;
+    auto until = deadline();
+    for (std::size_t i = 0; i < count; ++i) {
+      FLEXI_TRY(const auto entry, session_.read(until));
+      if (entry.size() < 3 || dropped_) continue;  // Redis 6.2 claims a deleted entry as nil
+      for (const auto& token : entry) bytes += token.text.size();
+      last_id_ = entry[1].text;
+      append_word(open_.ids, last_id_);
+      ++open_.count;
+      if (entry[2].type == Token::Type::nil) {
+        ++deleted;
+      } else if (!add(last_id_, entry.subspan(3))) {
+        push();
+        until = deadline();
+      }
+    }
+    push();
+    if (deleted > 0) intake_.report_lost(deleted, "the entries were deleted before they were acknowledged");
+    if (count > 0) read_size_ = std::clamp<std::size_t>(kTargetReadBytes * count / bytes, 1, std::min(read_size_ * kReadGrowth, kMaxReadEntries));
+    return count;
+  }
+
+  /// @param id "1797881797883-2": milliseconds and a counter
+  bool add(std::string_view id, Reply fields) {
+    const auto dash = id.find('-');
+    const auto time = parse_decimal(id.substr(0, dash)).value_or(0), counter = parse_decimal(id.substr(dash + 1)).value_or(0);
+    core::Origin origin{.partition = identity_, .sequence = time << kCounterBits | (counter & ((1U << kCounterBits) - 1))};
+    // Ids chosen by the producer can use all 128 bits. Those that do not fit the sequence select a partition.
+    if (const auto high_time = time >> (64 - kCounterBits), high_counter = counter >> kCounterBits; high_time != 0 || high_counter != 0)
+      origin.partition = partition_.assign(identity_).append(":").append(std::to_string(high_time)).append("-").append(std::to_string(high_counter));
+    if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(identity_).append(":").append(id);
+    ++added_;
+    return intake_.add(record_of(fields, options_.field, record_buffer_), origin);
+  }
+
+  void push() {
+    if (open_.count == 0) return;
+    open_.end = added_;
+    dropped_ = !intake_.push();
+    if (!dropped_) pending_.push_back(std::move(open_));
+    open_ = {};
+  }
+
+  Session& session_;
+  const SourceOptions& options_;
+  const std::string stream_, consumer_;
+  core::Intake& intake_;
+  std::string identity_, last_id_;
+  std::string read_from_{kFirstId}, claim_from_{kFirstId};
+  Clock::time_point next_claim_{};
+  std::size_t read_size_ = kReadGrowth;  ///< adapts to the size of the entries
+  bool can_count_lost_ = true;
+  bool dropped_ = false;  ///< the intake refused a batch, so it must get no later entry
+  std::uint64_t added_, acknowledged_;
+  PendingAck open_;
+  std::deque<PendingAck> pending_;
+  std::string record_buffer_, partition_, dedup_key_;
+};
+
+class RedisSource final : public core::Source {
  public:
   RedisSource(Server server, SourceOptions options) : session_(std::move(server)), options_(std::move(options)) {}
 
-  Result<void> run(Intake& intake) override {
-    FLEXI_TRY(session_.open(Clock::now() + kAnswer));
-    FLEXI_TRY(open_group());
-    if (consumer_.empty()) consumer_ = intake.position().empty() ? new_consumer() : intake.position();
-    unanswered_.clear();
-    answered_ = 0;
-    from_ = kOldest, claim_from_ = kOldest;
-    claim_at_ = Clock::now();
-    count_ = 1;  // the last run may have ended because it asked for too much
-    intake.connected();
-    auto result = read(intake);
-    intake.settle(kSettle);
-    if (session_.is_open() && answer(intake)) {
-      std::vector<Reply> replies;
-      (void)session_.exchange(replies, Clock::now() + kAnswer);  // what is left unanswered comes again, and is known
+  Result<void> run(core::Intake& intake) override {
+    auto consumer = intake.checkpoint();
+    if (consumer.empty()) {
+      consumer = new_consumer_name();
+      if (!intake.push(consumer)) return core::ok();
     }
-    return result;
+    while (!intake.stopping()) {
+      if (!intake.flush(kIdleWait)) continue;
+      auto result = GroupReader(session_, options_, consumer, intake).run();
+      session_.close();
+      // A deleted stream is not a failure: the next reader creates it again.
+      if (!result && result.error().kind != core::ErrorKind::not_found && !intake.stopping()) return result;
+    }
+    return core::ok();
   }
 
-  Result<std::string> look() override { return session_.look(); }
+  bool redelivers() const override { return true; }
+  Result<std::string> probe() override { return session_.probe(); }
 
  private:
-  const std::string& stream() const { return session_.server().stream; }
-
-  Result<void> open_group() {
-    const auto fresh = "flexiconnect-stream:" + core::MessageId::generate().str();
-    FLEXI_TRY(auto identity, session_.call({"EVAL", kOpenGroup, "1", stream(), options_.group, fresh}, Clock::now() + kAnswer));
-    identity_ = text_of(*identity);
-    return core::ok();
-  }
-
-  Result<void> read(Intake& intake) {
-    while (!intake.stopping()) {
-      answer(intake);
-      const bool claims = Clock::now() >= claim_at_;
-      if (claims) claim();
-      const bool waits = from_ == kNew && unanswered_.empty();
-      ask(waits);
-      std::vector<Reply> replies;
-      FLEXI_TRY(session_.exchange(replies, Clock::now() + kAnswer));
-      for (auto& reply : replies) {
-        auto error = session_.error_of(*reply);
-        if (!error) continue;
-        if (error->kind != core::ErrorKind::not_found) return std::move(*error);
-        FLEXI_TRY(begin_anew());
-        replies.clear();
-        break;
-      }
-      if (replies.empty()) continue;
-      if (claims && !take_claimed(intake, *replies[replies.size() - 2])) break;
-      const auto before = unanswered_.size();
-      if (!take_read(intake, *replies.back())) break;
-      if (!waits && unanswered_.size() == before) intake.settle(kBlock);  // there is nothing to read, so answer soon
-    }
-    return core::ok();
-  }
-
-  /// The stream has been deleted, with the group and all that was to be answered.
-  Result<void> begin_anew() {
-    for (auto& id : unanswered_) id.clear();
-    from_ = kOldest, claim_from_ = kOldest;
-    return open_group();
-  }
-
-  /// Adds the acknowledgement of all that is in our queue. @return whether there is any
-  bool answer(Intake& intake) {
-    std::vector<std::string> ids;
-    for (const auto taken = intake.taken(); answered_ < taken; ++answered_) {
-      if (!unanswered_.front().empty()) ids.push_back(std::move(unanswered_.front()));
-      unanswered_.pop_front();
-    }
-    return acknowledge(ids);
-  }
-
-  bool acknowledge(const std::vector<std::string>& ids) {
-    if (ids.empty()) return false;
-    std::vector<std::string_view> words{"XACK", stream(), options_.group};
-    words.insert(words.end(), ids.begin(), ids.end());
-    session_.add(words);
-    return true;
-  }
-
-  void claim() {
-    const auto idle = std::to_string(options_.claim_after.count());
-    session_.add({"XAUTOCLAIM", stream(), options_.group, consumer_, idle, claim_from_, "COUNT", std::to_string(count_)});
-  }
-
-  /// First what this consumer was given before and did not answer, then what is new.
-  void ask(bool waits) {
-    const auto count = std::to_string(count_), block = std::to_string(kBlock.count());
-    std::vector<std::string_view> words{"XREADGROUP", "GROUP", options_.group, consumer_, "COUNT", count};
-    if (waits) words.insert(words.end(), {"BLOCK", block});
-    words.insert(words.end(), {"STREAMS", stream(), from_});
-    session_.add(words);
-  }
-
-  /// Source: redis.io, XAUTOCLAIM: where to go on, the entries, since 7.0 the ids of those that are no more
-  bool take_claimed(Intake& intake, const redisReply& reply) {
-    if (reply.elements < 2) return true;
-    claim_from_ = text_of(*reply.element[0]);
-    if (claim_from_ == kOldest) claim_at_ = Clock::now() + options_.claim_after / 2;
-    return give_all(intake, *reply.element[1], true);
-  }
-
-  /// Source: redis.io, XREADGROUP: one pair of stream and entries, or nil
-  bool take_read(Intake& intake, const redisReply& reply) {
-    const auto* entries = reply.elements == 1 && reply.element[0]->elements == 2 ? reply.element[0]->element[1] : nullptr;
-    const bool is_new = from_ == kNew;
-    if (!is_new) {
-      if (!entries || entries->elements == 0) from_ = kNew;
-      else from_ = text_of(*entries->element[entries->elements - 1]->element[0]);
-    }
-    return !entries || give_all(intake, *entries, !is_new);
-  }
-
-  /// @param may_be_known whether some of them may be under way already: our queue has been slow
-  bool give_all(Intake& intake, const redisReply& entries, bool may_be_known) {
-    if (entries.elements > 0) count_ = std::clamp<std::size_t>(kBytesAtOnce * entries.elements / (size_of(entries) + 1), 1, kMostEntries);
-    std::vector<std::string> deleted;
-    for (std::size_t i = 0; i < entries.elements; ++i) {
-      const auto& entry = *entries.element[i];
-      if (entry.elements != 2) continue;  // deleted, as Redis 6.2 says it
-      std::string id(text_of(*entry.element[0]));
-      if (entry.element[1]->type != REDIS_REPLY_ARRAY) deleted.push_back(std::move(id));
-      else if (may_be_known && std::find(unanswered_.begin(), unanswered_.end(), id) != unanswered_.end()) continue;
-      else if (!give(intake, std::move(id), *entry.element[1])) return false;
-    }
-    acknowledge(deleted);
-    return true;
-  }
-
-  bool give(Intake& intake, std::string id, const redisReply& texts) {
-    std::vector<Field> fields;
-    for (std::size_t i = 0; i + 1 < texts.elements; i += 2) fields.emplace_back(text_of(*texts.element[i]), text_of(*texts.element[i + 1]));
-    if (!intake.give({.content = content_of(fields, options_.field), .place = identity_ + ":" + id, .order = order_of(id), .position = consumer_}))
-      return false;
-    unanswered_.push_back(std::move(id));
-    return true;
-  }
-
   Session session_;
   const SourceOptions options_;
-  std::string identity_, consumer_;
-  std::string from_, claim_from_;      ///< where to go on
-  std::size_t count_ = 1;              ///< how many to ask for: few where they are large
-  Clock::time_point claim_at_{};
-  std::deque<std::string> unanswered_;  ///< ids of what was given, oldest first; empty: there is nothing to answer
-  std::uint64_t answered_ = 0;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> make_source(const Endpoint& from) {
+Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   SourceOptions options;
   options.group = from.reader;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
-  return std::unique_ptr<Source>(std::make_unique<RedisSource>(std::move(server), std::move(options)));
+  return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options)));
 }
 
 }  // namespace flexi::connectors::redis

@@ -32,7 +32,7 @@ core::awaitable<void> close_after(asio::steady_timer& timer, Connection& connect
 
 Connection::Connection(asio::any_io_executor executor, const Endpoint& endpoint, const AmqpOptions& options, runtime::LogSink& log, std::string name)
     : endpoint_(endpoint), options_(options), name_(std::move(name)), stream_(runtime::net::Stream::Socket(executor)), scope_(executor, "RabbitMQ connection", log), wake_(executor),
-      over_timer_(executor), beat_(executor), limit_(executor), leave_limit_(executor) {}
+      over_timer_(executor), beat_(executor), limit_(executor), leave_limit_(executor), resume_reading_(executor) {}
 
 Connection::~Connection() = default;
 
@@ -168,6 +168,18 @@ Result<void> Connection::publish(std::uint16_t channel, std::string_view exchang
   return core::ok();
 }
 
+Result<void> Connection::publish(std::uint16_t channel, std::string_view exchange, std::string_view routing_key, bool mandatory,
+                                 amqp_basic_properties_t& properties, std::string_view body) {
+  if (over_) return *over_;
+  FLEXI_TRY(append_publish(out_, channel, exchange, routing_key, mandatory, properties, body, frame_max_));
+  wake_writer();
+  return core::ok();
+}
+
+void Connection::pause_reading(bool paused) {
+  if (std::exchange(reading_paused_, paused) && !paused) resume_reading_.cancel();
+}
+
 void Connection::get(std::uint16_t channel, std::string_view queue) {
   amqp_basic_get_t get{0, bytes_of(queue), 0};
   send(channel, AMQP_BASIC_GET_METHOD, &get);
@@ -186,6 +198,12 @@ void Connection::reject(std::uint16_t channel, std::uint64_t tag, bool requeue) 
 core::awaitable<void> Connection::read() {
   co_await asio::this_coro::throw_if_cancelled(false);
   while (!over_) {
+    if (reading_paused_) {
+      resume_reading_.expires_at(asio::steady_timer::time_point::max());
+      error_code resumed;
+      co_await resume_reading_.async_wait(asio::redirect_error(asio::use_awaitable, resumed));
+      continue;
+    }
     const auto had = in_.size();
     in_.resize(had + kReadBytes);
     error_code ec;
@@ -253,7 +271,7 @@ core::awaitable<void> Connection::beat() {
     error_code ec;
     co_await beat_.async_wait(asio::redirect_error(asio::use_awaitable, ec));
     if (over_) break;
-    silent = std::exchange(heard_, false) ? 0 : silent + 1;
+    silent = std::exchange(heard_, false) || reading_paused_ ? 0 : silent + 1;
     if (silent >= 4) fail(core::unavailable("RabbitMQ does not answer", endpoint_.authority() + ": no heartbeat"));
     if (waits_in_vain()) fail(core::unavailable("RabbitMQ does not answer", endpoint_.authority() + ": it lives, and leaves a question unanswered"));
     // While a write hangs RabbitMQ hears no heartbeat either way; one more must not be put behind it again and again.
@@ -277,6 +295,7 @@ void Connection::fail(core::Error why) {
   stop_connecting_.emit(asio::cancellation_type::terminal);
   stream_.close();
   wake_.cancel();
+  resume_reading_.cancel();
   beat_.cancel();
   over_timer_.cancel();
   for (auto& [number, channel] : channels_) {

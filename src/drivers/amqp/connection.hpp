@@ -29,6 +29,7 @@ struct MethodReply {
 class ChannelUser {
  public:
   virtual ~ChannelUser() = default;
+  virtual bool needs_encoded_properties() const { return false; }
   virtual void on_delivery(Delivery) {}
   virtual void on_got(std::optional<Delivery>) {}  ///< answer to basic.get; none: the queue is empty
   virtual void on_return(std::uint16_t, std::string, std::string, Message) {}  ///< code, words, routing key, message
@@ -72,6 +73,10 @@ class Connection {
   void send(std::uint16_t channel, amqp_method_number_t method, void* arguments);
   /// @return invalid_argument where the message's properties don't fit a frame
   core::Result<void> publish(std::uint16_t channel, std::string_view exchange, std::string_view routing_key, bool mandatory, const Message& message);
+  core::Result<void> publish(std::uint16_t channel, std::string_view exchange, std::string_view routing_key, bool mandatory,
+                             amqp_basic_properties_t& properties, std::string_view body);
+  /// Stops reading after the frames that are already buffered. Heartbeats are still sent, and none are expected.
+  void pause_reading(bool paused);
   /// Asks for one message; on_got tells it.
   void get(std::uint16_t channel, std::string_view queue);
   void ack(std::uint16_t channel, std::uint64_t tag, bool multiple);
@@ -135,7 +140,7 @@ class Connection {
   runtime::net::Stream stream_;
   boost::asio::cancellation_signal stop_connecting_;
   runtime::TaskScope scope_;
-  boost::asio::steady_timer wake_, over_timer_, beat_, limit_, leave_limit_;
+  boost::asio::steady_timer wake_, over_timer_, beat_, limit_, leave_limit_, resume_reading_;
   ConnectionUser* user_ = nullptr;
   Pool pool_;
   std::map<std::uint16_t, Channel> channels_;
@@ -147,7 +152,7 @@ class Connection {
   core::Result<void> server_ = core::ok();
   std::optional<core::Error> over_;
   std::optional<Closed> closed_;
-  bool started_ = false, writer_waits_ = false, heard_ = false, said_ = false, leaving_ = false;
+  bool started_ = false, writer_waits_ = false, heard_ = false, said_ = false, leaving_ = false, reading_paused_ = false;
 };
 
 }  // namespace flexi::drivers::amqp

@@ -68,6 +68,7 @@ void Connection::take(const Frame& frame) {
     auto header = decode_content_header(pool_, frame.payload);
     if (!header) return fail(core::unavailable("what answers is not RabbitMQ", header.error().message));
     message = std::move(header).value();
+    if (channel.user && channel.user->needs_encoded_properties()) message.encoded_properties = frame.payload;
     channel.missing = message.body_bytes;
     channel.has_header = true;
   } else if (channel.has_header) {

@@ -24,6 +24,7 @@ struct Message {
   std::vector<std::pair<std::string, HeaderValue>> headers;
   std::int64_t death_time = 0;     ///< of one received: when RabbitMQ dead-lettered it last, seconds since 1970; 0: it did not
   std::string death_reason{};      ///< and why: "delivery_limit", "rejected", "expired"
+  std::string encoded_properties{};  ///< for decode_properties(); only if ChannelUser::needs_encoded_properties()
 
   /// Null where the header is missing or no text.
   const std::string* text(std::string_view name) const;

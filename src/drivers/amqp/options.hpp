@@ -56,6 +56,7 @@ struct AmqpOptions {
     std::chrono::milliseconds first{0}, longest{0};
   };
   std::map<std::string, Retries, std::less<>> retries{};  ///< by action
+  std::vector<std::string> ordered{};  ///< the labels in `actions` whose destination is a connector that stores in order
   std::vector<std::string> consumed_elsewhere{};  ///< those of them whose queue a consumer of the user's own takes: no listener does
 
   void describe(runtime::OptionVisitor& visitor);

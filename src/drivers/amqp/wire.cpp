@@ -79,21 +79,6 @@ amqp_basic_properties_t properties_of(const Message& m, Table& table) {
   return p;
 }
 
-std::optional<std::int64_t> integer_of(const amqp_field_value_t& value) {
-  switch (value.kind) {
-    case AMQP_FIELD_KIND_I8: return value.value.i8;
-    case AMQP_FIELD_KIND_U8: return value.value.u8;
-    case AMQP_FIELD_KIND_I16: return value.value.i16;
-    case AMQP_FIELD_KIND_U16: return value.value.u16;
-    case AMQP_FIELD_KIND_I32: return value.value.i32;
-    case AMQP_FIELD_KIND_U32: return value.value.u32;
-    case AMQP_FIELD_KIND_I64: return value.value.i64;
-    case AMQP_FIELD_KIND_U64:
-    case AMQP_FIELD_KIND_TIMESTAMP: return static_cast<std::int64_t>(value.value.u64);
-    default: return std::nullopt;
-  }
-}
-
 /// x-death's first entry is the newest. Source: https://www.rabbitmq.com/dlx.html
 void read_death(const amqp_field_value_t& deaths, Message& m) {
   if (deaths.kind != AMQP_FIELD_KIND_ARRAY || deaths.value.array.num_entries < 1) return;
@@ -188,6 +173,21 @@ bool readable(std::string_view properties) {
 
 }  // namespace
 
+std::optional<std::int64_t> integer_of(const amqp_field_value_t& value) {
+  switch (value.kind) {
+    case AMQP_FIELD_KIND_I8: return value.value.i8;
+    case AMQP_FIELD_KIND_U8: return value.value.u8;
+    case AMQP_FIELD_KIND_I16: return value.value.i16;
+    case AMQP_FIELD_KIND_U16: return value.value.u16;
+    case AMQP_FIELD_KIND_I32: return value.value.i32;
+    case AMQP_FIELD_KIND_U32: return value.value.u32;
+    case AMQP_FIELD_KIND_I64: return value.value.i64;
+    case AMQP_FIELD_KIND_U64:
+    case AMQP_FIELD_KIND_TIMESTAMP: return static_cast<std::int64_t>(value.value.u64);
+    default: return std::nullopt;
+  }
+}
+
 FrameStep next_frame(std::string_view& bytes, std::size_t frame_max, Frame& frame) {
   if (bytes.size() < 7) return FrameStep::need_more;
   const auto size = static_cast<std::size_t>(read_number(bytes.substr(3, 4)));
@@ -220,12 +220,17 @@ void append_heartbeat(std::string& out) {
 
 core::Result<void> append_publish(std::string& out, std::uint16_t channel, std::string_view exchange, std::string_view routing_key,
                                   bool mandatory, const Message& message, std::size_t frame_max) {
+  Table table(message);
+  auto properties = properties_of(message, table);
+  return append_publish(out, channel, exchange, routing_key, mandatory, properties, message.body, frame_max);
+}
+
+core::Result<void> append_publish(std::string& out, std::uint16_t channel, std::string_view exchange, std::string_view routing_key,
+                                  bool mandatory, amqp_basic_properties_t& properties, std::string_view body, std::size_t frame_max) {
   if (exchange.size() > 255 || routing_key.size() > 255) return core::invalid_argument("an exchange's name and a routing key have at most 255 bytes");
   const auto start = out.size();
   amqp_basic_publish_t publish{0, bytes_of(exchange), bytes_of(routing_key), mandatory, 0};
   if (!append_method(out, channel, AMQP_BASIC_PUBLISH_METHOD, &publish, frame_max)) return core::internal("internal error", "basic.publish can't be encoded");
-  Table table(message);
-  auto properties = properties_of(message, table);
   auto& buffer = scratch(frame_max);
   const int size = amqp_encode_properties(AMQP_BASIC_CLASS, &properties, {frame_max - kFrameOverhead - 12, buffer.data()});
   if (size < 0) {
@@ -235,10 +240,10 @@ core::Result<void> append_publish(std::string& out, std::uint16_t channel, std::
   append_frame_head(out, AMQP_FRAME_HEADER, channel, static_cast<std::size_t>(size) + 12);
   append_number(out, AMQP_BASIC_CLASS, 2);
   append_number(out, 0, 2);
-  append_number(out, message.body.size(), 8);
+  append_number(out, body.size(), 8);
   out.append(buffer.data(), static_cast<std::size_t>(size));
   out += static_cast<char>(AMQP_FRAME_END);
-  for (std::string_view rest = message.body; !rest.empty();) {
+  for (std::string_view rest = body; !rest.empty();) {
     const auto piece = rest.substr(0, frame_max - kFrameOverhead);
     rest.remove_prefix(piece.size());
     append_frame_head(out, AMQP_FRAME_BODY, channel, piece.size());
@@ -256,14 +261,21 @@ core::Result<void*> decode_method(Pool& pool, std::string_view payload, amqp_met
   return decoded;
 }
 
+const amqp_basic_properties_t* decode_properties(Pool& pool, std::string_view payload) {
+  void* decoded = nullptr;
+  if (payload.size() < 14 || !readable(payload.substr(12))) return nullptr;
+  if (amqp_decode_properties(AMQP_BASIC_CLASS, pool.get(), bytes_of(payload.substr(12)), &decoded) < 0) return nullptr;
+  return static_cast<amqp_basic_properties_t*>(decoded);
+}
+
 core::Result<Message> decode_content_header(Pool& pool, std::string_view payload) {
   if (payload.size() < 14 || read_number(payload.substr(0, 2)) != AMQP_BASIC_CLASS) return core::invalid_argument("a content header can't be read");
   Message m;
   m.body_bytes = static_cast<std::size_t>(read_number(payload.substr(4, 8)));
-  void* decoded = nullptr;
+  const auto* decoded = decode_properties(pool, payload);
   // What a stranger wrote into the properties must not end the connection: the message comes without them.
-  if (!readable(payload.substr(12)) || amqp_decode_properties(AMQP_BASIC_CLASS, pool.get(), bytes_of(payload.substr(12)), &decoded) < 0) return m;
-  auto& p = *static_cast<amqp_basic_properties_t*>(decoded);
+  if (!decoded) return m;
+  auto& p = *decoded;
   const auto text = [&p](amqp_flags_t flag, amqp_bytes_t value) { return p._flags & flag ? std::string(view_of(value)) : std::string(); };
   m.content_type = text(AMQP_BASIC_CONTENT_TYPE_FLAG, p.content_type);
   m.content_encoding = text(AMQP_BASIC_CONTENT_ENCODING_FLAG, p.content_encoding);

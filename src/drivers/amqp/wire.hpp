@@ -53,11 +53,17 @@ void append_heartbeat(std::string& out);
 /// @return invalid_argument where the properties don't fit one frame
 core::Result<void> append_publish(std::string& out, std::uint16_t channel, std::string_view exchange, std::string_view routing_key,
                                   bool mandatory, const Message& message, std::size_t frame_max);
+core::Result<void> append_publish(std::string& out, std::uint16_t channel, std::string_view exchange, std::string_view routing_key,
+                                  bool mandatory, amqp_basic_properties_t& properties, std::string_view body, std::size_t frame_max);
 
 /// @return invalid_argument for what is no AMQP
 core::Result<void*> decode_method(Pool& pool, std::string_view payload, amqp_method_number_t& method);
 /// A content header: properties, headers and body_bytes; no body. Properties that can't be read, or whose headers are
 /// nested too deeply, are left out: a message's sender must not end the connection.
 core::Result<Message> decode_content_header(Pool& pool, std::string_view payload);
+/// All properties of a content header. The result views `pool` and `payload`; null if they are malformed or nested too deeply.
+const amqp_basic_properties_t* decode_properties(Pool& pool, std::string_view payload);
+/// The value of an integer or timestamp field.
+std::optional<std::int64_t> integer_of(const amqp_field_value_t& value);
 
 }  // namespace flexi::drivers::amqp

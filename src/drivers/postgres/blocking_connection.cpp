@@ -3,6 +3,8 @@
 
 #include <poll.h>
 
+#include <algorithm>
+
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/plain_connection.hpp"
 
@@ -14,20 +16,27 @@ using std::chrono::milliseconds;
 struct BlockingConnection::Impl {
   ConnectionPtr connection;
   bool broken = false;
+  std::function<bool()> interrupted;
 
   /// @return false: the time has passed
   bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
-    const auto left = std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()).count();
-    pollfd ready{.fd = PQsocket(connection.get()), .events = events, .revents = 0};
-    return left > 0 && ::poll(&ready, 1, static_cast<int>(left)) != 0;
+    constexpr milliseconds kSlice{250};
+    for (;;) {
+      const auto left = std::min(std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()), kSlice).count();
+      if (left <= 0 || (interrupted && interrupted())) return false;
+      pollfd ready{.fd = PQsocket(connection.get()), .events = events, .revents = 0};
+      if (::poll(&ready, 1, static_cast<int>(left)) != 0) return true;
+    }
   }
 };
 
 BlockingConnection::BlockingConnection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 BlockingConnection::~BlockingConnection() = default;
 
-Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<std::string, std::string> keywords, milliseconds patience, std::string& state) {
+Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<std::string, std::string> keywords, milliseconds patience, std::string& state,
+                                                                     std::function<bool()> interrupted) {
   auto impl = std::make_unique<Impl>();
+  impl->interrupted = std::move(interrupted);
   impl->connection = start(std::move(keywords));
   auto* connection = impl->connection.get();
   if (!connection) return core::internal("internal error", "out of memory");
@@ -70,20 +79,83 @@ Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<V
   }
   if (!PQsendQueryParams(connection, sql.c_str(), static_cast<int>(values.size()), nullptr, texts.data(), lengths.data(), formats.data(), 1))
     return lost(words_of(connection));
+  return read_answer(until);
+}
+
+Result<void> BlockingConnection::copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, milliseconds timeout) {
+  auto* connection = impl_->connection.get();
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
+  FLEXI_TRY(read_answer(deadline));
+  for (auto chunk = next_chunk(); !chunk.empty(); chunk = next_chunk()) {
+    if (PQputCopyData(connection, chunk.data(), static_cast<int>(chunk.size())) != 1) return lost(words_of(connection));
+    FLEXI_TRY(flush(deadline));
+  }
+  if (PQputCopyEnd(connection, nullptr) != 1) return lost(words_of(connection));
+  FLEXI_TRY(read_answer(deadline));
+  return core::ok();
+}
+
+Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, milliseconds idle_timeout) {
+  auto* connection = impl_->connection.get();
+  const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
+  if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
+  FLEXI_TRY(read_answer(deadline()));
+  for (;;) {
+    char* data = nullptr;
+    const int size = PQgetCopyData(connection, &data, /*async=*/1);
+    const std::unique_ptr<char, void (*)(void*)> owner(data, PQfreemem);
+    if (size == -1) break;
+    if (size < 0) return lost(words_of(connection));
+    if (size > 0) {
+      on_row({data, static_cast<std::size_t>(size)});
+    } else {
+      FLEXI_TRY(receive(deadline(), POLLIN));
+    }
+  }
+  FLEXI_TRY(read_answer(deadline()));
+  return core::ok();
+}
+
+Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
+  // A pooler reports a process id of its own.
+  FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false) WHERE pg_backend_pid() = $2::bigint",
+                {number(timeout.count()), number(PQbackendPID(impl_->connection.get()))}, timeout));
+  return core::ok();
+}
+
+bool BlockingConnection::is_alive() {
+  pollfd closed{.fd = PQsocket(impl_->connection.get()), .events = POLLRDHUP, .revents = 0};
+  return !is_broken() && ::poll(&closed, 1, 0) == 0;
+}
+
+Result<void> BlockingConnection::receive(Deadline deadline, short events) {
+  if (!impl_->wait_until(deadline, events)) return lost("no answer in time");
+  if (!PQconsumeInput(impl_->connection.get())) return lost(words_of(impl_->connection.get()));
+  return core::ok();
+}
+
+Result<void> BlockingConnection::flush(Deadline deadline) {
+  while (const int unsent = PQflush(impl_->connection.get())) {
+    if (unsent < 0) return lost(words_of(impl_->connection.get()));
+    FLEXI_TRY(receive(deadline, POLLIN | POLLOUT));
+  }
+  return core::ok();
+}
+
+Result<Rows> BlockingConnection::read_answer(Deadline deadline) {
+  auto* connection = impl_->connection.get();
+  FLEXI_TRY(flush(deadline));
   Result<Rows> answer = Rows();
   for (;;) {
-    const int unsent = PQflush(connection);
-    if (unsent < 0) return lost(words_of(connection));
-    if (unsent > 0 || PQisBusy(connection)) {
-      if (!impl_->wait_until(until, static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN)))
-        return lost("no answer within " + std::to_string(patience.count()) + " ms");
-      if (!PQconsumeInput(connection)) return lost(words_of(connection));
-      continue;
+    while (PQisBusy(connection)) {
+      FLEXI_TRY(receive(deadline, POLLIN));
     }
     auto* result = PQgetResult(connection);
     if (!result) break;
     Rows rows(result);
     const auto status = PQresultStatus(result);
+    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT) break;
     if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) {
       if (answer) answer = std::move(rows);
     } else {

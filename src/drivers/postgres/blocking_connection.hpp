@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,22 +19,36 @@ class BlockingConnection {
  public:
   /// @param keywords libpq's, of one host
   /// @param state    the SQLSTATE, where the server refuses
+  /// @param interrupted polled during every wait of this connection; true ends the wait like a timeout
   static core::Result<std::unique_ptr<BlockingConnection>> open(std::map<std::string, std::string> keywords, std::chrono::milliseconds patience,
-                                                                std::string& state);
+                                                                std::string& state, std::function<bool()> interrupted = {});
   ~BlockingConnection();
 
   /// One statement; binary results.
   /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the connection is of no use any more
   core::Result<Rows> ask(const std::string& sql, const std::vector<Value>& values, std::chrono::milliseconds patience);
+  /// Runs COPY … FROM STDIN. @param next_chunk empty at the end
+  core::Result<void> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
+  /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
+  core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, std::chrono::milliseconds idle_timeout);
+  /// Does nothing behind a pooler, where the setting would leak to other clients.
+  core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
   /// The SQLSTATE of the last statement that failed; empty: the connection did.
   const std::string& state() const { return state_; }
   bool is_broken() const;
+  /// Also notices that the server has closed an idle connection.
+  bool is_alive();
   /// Until a channel that was LISTENed to has something to say, or the time has passed. @return whether it had
   core::Result<bool> wait_for_notice(std::chrono::milliseconds patience);
 
  private:
   struct Impl;
   explicit BlockingConnection(std::unique_ptr<Impl> impl);
+  using Deadline = std::chrono::steady_clock::time_point;
+  core::Result<void> receive(Deadline deadline, short events);
+  core::Result<void> flush(Deadline deadline);
+  /// Reads results until the statement has ended or has entered COPY mode.
+  core::Result<Rows> read_answer(Deadline deadline);
   core::Error lost(const std::string& words);
   std::unique_ptr<Impl> impl_;
   std::string state_;

@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <condition_variable>
 #include <deque>
+#include <future>
 #include <mutex>
 #include <thread>
 #include <vector>
@@ -153,9 +154,11 @@ void Database::Impl::answer(std::vector<std::unique_ptr<WriteJob>> batch, const 
     auto middle = std::stable_partition(batch.begin(), batch.end(), [&](auto& job) { return job->executor() != executor; });
     std::vector<std::unique_ptr<WriteJob>> mine(std::make_move_iterator(middle), std::make_move_iterator(batch.end()));
     batch.erase(middle, batch.end());
-    asio::post(executor, [mine = std::move(mine), failure]() {
+    auto answer_all = [mine = std::move(mine), failure]() {
       for (auto& job : mine) job->answer(failure ? &*failure : nullptr);
-    });
+    };
+    if (executor) asio::post(executor, std::move(answer_all));
+    else answer_all();
   }
 }
 
@@ -321,6 +324,28 @@ core::Result<void> Database::submit(std::unique_ptr<WriteJob> job) {
   }
   if (wake) impl_->write_wake.notify_one();
   return core::ok();
+}
+
+/// Has no executor: it is answered on the writer's thread.
+class Database::BlockingWriteJob final : public WriteJob {
+ public:
+  explicit BlockingWriteJob(const std::function<core::Result<void>(Connection&)>& job) : job_(job) { atomicity = Atomicity::many_statements; }
+  core::Result<void> run(Connection& connection) override { return result_ = job_(connection); }
+  asio::any_io_executor executor() const override { return {}; }
+  void answer(const core::Error* failure) override { answered.set_value(result_ && failure ? core::Result<void>(*failure) : result_); }
+
+  std::promise<core::Result<void>> answered;
+
+ private:
+  const std::function<core::Result<void>(Connection&)>& job_;
+  core::Result<void> result_ = core::ok();
+};
+
+core::Result<void> Database::write_blocking(const std::function<core::Result<void>(Connection&)>& job) {
+  auto blocking = std::make_unique<BlockingWriteJob>(job);
+  auto answer = blocking->answered.get_future();
+  FLEXI_TRY(submit(std::move(blocking)));
+  return answer.get();
 }
 
 core::Result<void> Database::submit_read(runtime::UniqueFunction<void(Connection&)> job) {

@@ -80,6 +80,9 @@ class Database {
   /// As write(), for the start-up and tests: blocks the calling thread.
   core::Result<void> write_now(std::function<core::Result<void>(Connection&)> job);
 
+  /// As write(), for a thread that may block and is not a shard. The job's statements are undone together.
+  core::Result<void> write_blocking(const std::function<core::Result<void>(Connection&)>& job);
+
   /// A small job for when the writer has nothing else to do (indexing, retention), in its own transaction. It does a
   /// little (some ms) and returns whether more is left; it is asked again, between batches, until it says no, then
   /// after further writes. None takes it away: once this has returned it does not run any more, and what it refers to may go.
@@ -105,6 +108,8 @@ class Database {
     Atomicity atomicity = Atomicity::single_statement;
     std::size_t bytes = 0;
   };
+  class BlockingWriteJob;
+
   // Made for each type of result, not for each job.
   template <class T>
   using Job = runtime::UniqueFunction<core::Result<T>(Connection&)>;

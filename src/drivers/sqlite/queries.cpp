@@ -79,15 +79,18 @@ Result<core::DeadLetterPage> list_dead_letters(Connection& connection, std::stri
 
 Result<DeadLetterRow> find_dead_letter(Connection& connection, std::string_view table, const core::DeadLetterKey& key) {
   DeadLetterRow row;
+  std::optional<DeadLetterRow> exact;  // an action's name otherwise also selects the labels of its destinations
   std::set<std::string> actions;
-  auto rows = connection.use(select_from(table) + "id = ?1 AND (?2 = '' OR action = ?2)");
+  auto rows = connection.use(select_from(table) + "id = ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1)");
   rows.bind(1, key.id.str()).bind(2, std::string_view(key.action));
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
     if (!found) break;
     FLEXI_TRY(row, read_row(rows));
     actions.insert(row.letter.action);
+    if (row.letter.action == key.action) exact = row;
   }
+  if (exact) return std::move(*exact);
   if (actions.empty()) return core::not_found("no dead letter with this id");
   if (actions.size() > 1) return core::ambiguous_dead_letter(actions);
   return row;
@@ -97,7 +100,7 @@ Result<std::vector<core::DeadLetterKey>> next_dead_letters(Connection& connectio
                                                            std::int64_t limit) {
   std::vector<core::DeadLetterKey> keys;
   auto rows =
-      connection.use("SELECT id, action FROM " + std::string(table) + " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2) ORDER BY dead_at, seq LIMIT ?3");
+      connection.use("SELECT id, action FROM " + std::string(table) + " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1) ORDER BY dead_at, seq LIMIT ?3");
   rows.bind(1, core::to_unix_micros(sweep.before)).bind(2, std::string_view(sweep.action)).bind(3, limit);
   for (;;) {
     FLEXI_TRY(auto found, rows.step());

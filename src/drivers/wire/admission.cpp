@@ -183,6 +183,7 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   FLEXI_TRY(read_delay(claims, now, out));
   out.own_call = by_a_broker && !house.peers && claims.peer_id.data();
   out.context.trace = claims.trace;
+  out.context.from_this_machine = claims.from == From::here && !house.token_always;
   out.context.deadline = deadline_of(claims, house, now);
   if (out.context.deadline <= now.steady) return core::deadline_exceeded("the request's time was over before it was handled");
   return out;

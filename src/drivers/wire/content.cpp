@@ -58,9 +58,13 @@ Result<void> check_headers(const Content& content) {
                                 " bytes in all, with its key");
 }
 
-}  // namespace
+/// Embedded as JSON, it would not be read back.
+bool has_outer_whitespace(std::string_view bytes) {
+  constexpr std::string_view kWhitespace = " \t\r\n";
+  return !bytes.empty() && (kWhitespace.find(bytes.front()) != kWhitespace.npos || kWhitespace.find(bytes.back()) != kWhitespace.npos);
+}
 
-core::Json payload_of(const Content& content) {
+core::Json wrap(const Content& content, bool embeds_json) {
   const bool json = runtime::is_json(content.bytes), has_type = !content.type.empty() && !(json && is_json_type(content.type));
   if (json && !has_type && content.key.empty() && content.headers.empty() && !looks_wrapped(content.bytes)) return core::Json{content.bytes};
   std::string out(kBegin);
@@ -79,7 +83,7 @@ core::Json payload_of(const Content& content) {
     }
     out += '}';
   }
-  if (json) {
+  if (json && embeds_json) {
     member("json");
     out += content.bytes;
   } else if (runtime::is_utf8(content.bytes)) {
@@ -92,6 +96,26 @@ core::Json payload_of(const Content& content) {
     out += '"';
   }
   return core::Json{out += "}}"};
+}
+
+}  // namespace
+
+core::Json payload_of(const Content& content) { return wrap(content, !has_outer_whitespace(content.bytes)); }
+core::Json payload_of(const core::Record& record) { return payload_of(copy_of(record)); }
+std::string digest_text_of(const core::Record& record) { return wrap(copy_of(record), true).text; }
+
+Content copy_of(const core::Record& record) {
+  Content content{std::string(record.value_bytes()), std::string(record.content_type), std::string(record.key_bytes())};
+  for (const auto& header : record.headers) content.headers.emplace_back(header.name, header.value.value_or(""));
+  return content;
+}
+
+core::Record view_of(const Content& content, std::string& header_buffer) {
+  header_buffer.clear();
+  for (const auto& [name, value] : content.headers) core::append_header(header_buffer, {name, value});
+  core::Record record{.value = content.bytes, .content_type = content.type, .headers = {header_buffer}};
+  if (!content.key.empty()) record.key = content.key;
+  return record;
 }
 
 Result<Content> content_of(const core::Json& payload) {
@@ -145,10 +169,12 @@ std::string key_of(const core::Json& payload) {
   return content ? std::move(content.value().key) : std::string();
 }
 
-std::string type_of(const Content& content) {
-  if (!content.type.empty()) return content.type;
-  if (runtime::is_json(content.bytes)) return "application/json";
-  return runtime::is_utf8(content.bytes) ? "text/plain; charset=utf-8" : "application/octet-stream";
+std::string type_of(const core::Record& record) {
+  if (!record.content_type.empty()) return std::string(record.content_type);
+  if (runtime::is_json(record.value_bytes())) return "application/json";
+  return runtime::is_utf8(record.value_bytes()) ? "text/plain; charset=utf-8" : "application/octet-stream";
 }
+
+std::string type_of(const Content& content) { return type_of(core::Record{.value = content.bytes, .content_type = content.type}); }
 
 }  // namespace flexi::drivers::wire

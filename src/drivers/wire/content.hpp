@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/request.hpp"
+#include "core/record.hpp"
 #include "core/result.hpp"
 
 namespace flexi::drivers::wire {
@@ -32,5 +32,14 @@ core::Result<Content> content_of(const core::Json& payload);
 std::string key_of(const core::Json& payload);
 /// Content::type; where nobody said one, what the bytes look like: application/json, text/plain or application/octet-stream.
 std::string type_of(const Content& content);
+
+/// Null becomes empty; header types and the event time are dropped.
+Content copy_of(const core::Record& record);
+/// An empty key becomes null. @param header_buffer is overwritten, and must outlive the result
+core::Record view_of(const Content& content, std::string& header_buffer);
+core::Json payload_of(const core::Record& record);
+std::string type_of(const core::Record& record);
+/// The text that stored ids are digests of. Unlike payload_of(), it embeds JSON even if that has outer whitespace.
+std::string digest_text_of(const core::Record& record);
 
 }  // namespace flexi::drivers::wire

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 flexi_library(flexi_queue
-  SOURCES consumer.cpp digest.cpp direct_way.cpp embedded_queue.cpp parking.cpp publisher.cpp queue_administration.cpp queue_options.cpp queue_table.cpp waiters.cpp
+  SOURCES consumer.cpp digest.cpp embedded_queue.cpp parking.cpp publisher.cpp queue_administration.cpp queue_options.cpp queue_table.cpp waiters.cpp
           worker.cpp write_batcher.cpp
   LINKS flexi_sqlite flexi_json_codec)
-flexi_test(queue_test SOURCES publish_test.cpp consume_test.cpp receipt_test.cpp LINKS flexi_queue)
+flexi_test(queue_test SOURCES publish_test.cpp consume_test.cpp per_action_test.cpp receipt_test.cpp LINKS flexi_queue)
 if(NOT FLEXI_FUZZ)
   # Killed by crash_test.
   add_executable(queue_crash_child crash_child.cpp)

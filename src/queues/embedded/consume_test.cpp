@@ -531,7 +531,7 @@ TEST_F(QueueTest, AFetchIsAsMuchWorkBeforeALongQueueAsBeforeAShortOne) {
   ASSERT_TRUE(database_->write_now([&](drivers::sqlite::Connection& c) -> Result<void> {
     FLEXI_TRY(table.load(c));
     steps(c);
-    FLEXI_TRY(auto fetched, table.fetch(c, {.limit = 1, .now = 1}));
+    FLEXI_TRY(auto fetched, table.fetch(c, {.action = "log", .limit = 1, .now = 1}));
     work = steps(c);
     EXPECT_EQ(fetched.messages.size(), 1u);
     return core::ok();

@@ -3,9 +3,9 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <cmath>
 
 #include "queues/embedded/worker.hpp"
+#include "runtime/policies/backoff.hpp"
 
 namespace flexi::queues::embedded {
 
@@ -30,27 +30,29 @@ double random_part() {
 }  // namespace
 
 std::chrono::milliseconds back_off(const QueueOptions& o, std::int64_t failures, double random) {
-  if (o.retry_delay.count() <= 0) return {};  // times an infinite growth it would be no number
-  const double longest = static_cast<double>(o.max_retry_delay.count());
-  const double grown = static_cast<double>(o.retry_delay.count()) * std::pow(o.retry_factor, static_cast<double>(failures - 1));
-  const double jitter = 1 + o.retry_jitter * (2 * random - 1);
-  return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(grown, longest) * jitter));
+  return runtime::policies::Backoff{o.retry_delay, o.max_retry_delay, o.retry_factor, o.retry_jitter}.delay(failures, random);
 }
 
 class Consumer::FetchOp final : public WriteOp {
  public:
-  FetchOp(Consumer& consumer, FetchRequest request) : consumer_(consumer), request_(request) {}
+  FetchOp(Consumer& consumer, std::vector<FetchRequest> requests) : consumer_(consumer), requests_(std::move(requests)) {}
   Result<void> run(Connection& c, QueueTable& table) override {
-    FLEXI_TRY(fetched_, table.fetch(c, request_));
+    bool isolated = false;  // one suspect at a time, across all actions
+    for (auto& request : requests_) {
+      request.isolated_in_flight |= isolated;
+      FLEXI_TRY(auto fetched, table.fetch(c, request));
+      for (auto& message : fetched.messages) isolated |= message.isolated;
+      fetched_.push_back(std::move(fetched));
+    }
     return core::ok();
   }
   asio::any_io_executor executor() const override { return consumer_.scope_.executor(); }
-  void answer(const Error* failure) override { consumer_.fetched(failure ? Result<Fetched>(*failure) : Result<Fetched>(std::move(fetched_))); }
+  void answer(const Error* failure) override { consumer_.fetched(requests_, failure ? std::vector<Fetched>() : std::move(fetched_)); }
 
  private:
   Consumer& consumer_;
-  FetchRequest request_;
-  Fetched fetched_;
+  std::vector<FetchRequest> requests_;
+  std::vector<Fetched> fetched_;
 };
 
 class Consumer::SettleOp final : public WriteOp {
@@ -65,6 +67,7 @@ class Consumer::SettleOp final : public WriteOp {
   asio::any_io_executor executor() const override { return consumer_.scope_.executor(); }
   void answer(const Error* failure) override;
   bool brings_work() const override { return how_.kind == Settlement::Kind::retry || how_.kind == Settlement::Kind::refused; }
+  std::string_view action() const override { return message_.action; }
 
  private:
   std::string_view detail() const { return result_ ? std::string_view() : result_.error().detail; }
@@ -80,17 +83,16 @@ void Consumer::SettleOp::answer(const Error* failure) {
   auto& state = consumer_.state_;
   if (failure) {
     if (result_) state.waiters.answer(message_.seq, result_);  // it is stored, whatever our book-keeping says
-    if (consumer_.stopping_ || how_.kind == Kind::released) return consumer_.settled(message_.isolated);
+    if (consumer_.stopping_ || how_.kind == Kind::released) return consumer_.settled(message_);
     return consumer_.scope_.spawn(again(&consumer_, std::move(message_), std::move(how_), std::move(result_)));
   }
-  const auto bytes = static_cast<std::int64_t>(message_.payload.size());
   const auto reported = how_.became.value_or(how_.kind);
   switch (reported) {
     case Kind::stored:
       state.metrics.delivered.add();
-      state.forget(bytes);
+      state.forget(message_);
       break;
-    case Kind::refused: state.forget(bytes); break;
+    case Kind::refused: state.forget(message_); break;
     case Kind::retry:
       state.metrics.retried.add();
       // Once a message: an outage would fill the log with the same words.
@@ -107,7 +109,7 @@ void Consumer::SettleOp::answer(const Error* failure) {
     case Kind::released: break;
   }
   if (reported == Kind::stored || how_.kind == Kind::refused || reported == Kind::dead) state.waiters.answer(message_.seq, result_);
-  consumer_.settled(message_.isolated);
+  consumer_.settled(message_);
 }
 
 /// The message keeps its place in flight until its end is on the disk.
@@ -131,7 +133,6 @@ Consumer::Consumer(QueueState& state, core::Handler& handler)
 Consumer::~Consumer() = default;
 
 void Consumer::start() {
-  for (auto& worker : workers_) asio::post(worker->executor(), [w = worker.get()] { w->start(); });
   asio::post(scope_.executor(), [this] { scope_.spawn(run()); });
 }
 
@@ -139,18 +140,22 @@ void Consumer::start() {
 asio::awaitable<void> Consumer::run() {
   while (!stopping_) {
     if (!ready_) {
-      auto recovered = co_await state_.writes.call<bool>(
-          [now = state_.now_micros()](Connection& c, QueueTable& table) -> Result<bool> {
+      auto recovered = co_await state_.writes.call<Ledger>(
+          [now = state_.now_micros()](Connection& c, QueueTable& table) -> Result<Ledger> {
             FLEXI_TRY(table.recover(c, now));
-            return true;
+            FLEXI_TRY(table.flush(c));
+            return QueueTable::ledger(c);
           },
           false);
       if (stopping_) break;
       ready_ = recovered.has_value();
+      if (ready_)
+        for (auto& line : recovered.value().lines)
+          if (line.in_flight + line.dead_lettered > 0) lanes_[line.action].caught_up = line.in_flight == 0;
     }
     // Each time anew: a time that has passed would end every further wait at once. A fetch sets a nearer one.
     timer_.expires_after(ready_ ? std::chrono::hours(24) : std::chrono::duration_cast<asio::steady_timer::duration>(kDiskPause));
-    fresh_ = true;
+    for (auto& [action, lane] : lanes_) lane.fresh |= std::exchange(lane.next_due, std::nullopt).has_value();
     pump();
     boost::system::error_code woken;
     co_await timer_.async_wait(asio::redirect_error(asio::use_awaitable, woken));
@@ -160,33 +165,57 @@ asio::awaitable<void> Consumer::run() {
   }
 }
 
-void Consumer::wake() {
-  fresh_ = true;
+void Consumer::wake(const WokenActions& actions) {
+  for (auto& action : actions) {
+    if (!action.empty()) lanes_[action].fresh = true;
+    else
+      for (auto& [name, lane] : lanes_) lane.fresh = true;
+  }
   pump();
 }
 
 void Consumer::pump() {
-  if (stopping_ || fetching_ || !ready_ || !fresh_) return;
-  const auto room = state_.options.prefetch - in_flight_;
-  // Small fetches cost a commit each like big ones.
-  if (room <= 0 || (in_flight_ > 0 && room * 4 < state_.options.prefetch)) return;
+  if (stopping_ || fetching_ || !ready_) return;
+  std::vector<FetchRequest> requests;
+  for (auto& [action, lane] : lanes_) {
+    const auto room = state_.options.prefetch - lane.in_flight;
+    // Small fetches cost a commit each like big ones.
+    if (!lane.fresh || room <= 0 || (lane.in_flight > 0 && room * 4 < state_.options.prefetch)) continue;
+    lane.fresh = false;
+    requests.push_back({action, lane.caught_up, lane.cursor, room, state_.now_micros(), isolated_in_flight_});
+  }
+  if (requests.empty()) return;
   fetching_ = true;
-  fresh_ = false;
-  state_.writes.submit(std::make_unique<FetchOp>(*this, FetchRequest{cursor_, room, state_.now_micros(), isolated_in_flight_}));
+  state_.writes.submit(std::make_unique<FetchOp>(*this, std::move(requests)));
 }
 
-void Consumer::fetched(Result<Fetched> result) {
+void Consumer::fetched(const std::vector<FetchRequest>& requests, std::vector<Fetched> results) {
   fetching_ = false;
-  if (!result) {
-    timer_.expires_after(kDiskPause);
-    if (in_flight_ == 0) drained_.cancel();
-    return;
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    auto& lane = lanes_[requests[i].action];
+    lane.caught_up = !results.empty() && !results[i].more;
+    if (results.empty()) lane.next_due = state_.now_micros() + std::chrono::microseconds(kDiskPause).count();
+    else accept(lane, std::move(results[i]));
   }
-  auto& f = result.value();
-  cursor_ = f.cursor;
+  set_timer();
+  if (in_flight_ == 0) drained_.cancel();
+  if (!results.empty()) pump();
+}
+
+void Consumer::set_timer() {
+  std::optional<std::int64_t> due;
+  for (auto& [action, lane] : lanes_)
+    if (lane.next_due && (!due || lane.next_due < due)) due = lane.next_due;
+  if (!due) return;
+  const auto pause = std::chrono::microseconds(*due - state_.now_micros());
+  timer_.expires_after(std::clamp<std::chrono::microseconds>(pause, {}, std::chrono::hours(24)));
+}
+
+void Consumer::accept(Lane& lane, Fetched f) {
+  lane.cursor = f.cursor;
   for (auto& m : f.expired) {
     state_.metrics.expired.add();
-    state_.forget(static_cast<std::int64_t>(m.payload.size()));
+    state_.forget(m);
     state_.waiters.answer(m.seq, runtime::cancelled_error(core::Sent::no));
   }
   for (auto& m : f.poison) {
@@ -194,16 +223,12 @@ void Consumer::fetched(Result<Fetched> result) {
     state_.dead.fetch_add(1);
     state_.log.error("message dead-lettered", {{"id", m.id}, {"action", m.action}, {"reason", "the process died under it again and again"}});
   }
-  if (f.more) fresh_ = true;
-  if (f.next_due) {
-    const auto pause = std::chrono::microseconds(std::max<std::int64_t>(*f.next_due - state_.now_micros(), 0));
-    timer_.expires_after(std::min<std::chrono::microseconds>(pause, std::chrono::hours(24)));
-  }
+  lane.fresh |= f.more;
+  lane.next_due = f.next_due;
+  lane.in_flight += std::ssize(f.messages);
   in_flight_ += static_cast<std::int64_t>(f.messages.size());
   for (auto& m : f.messages) isolated_in_flight_ |= m.isolated;
   distribute(std::move(f.messages));
-  if (in_flight_ == 0) drained_.cancel();
-  pump();
 }
 
 void Consumer::distribute(std::vector<Message> messages) {
@@ -241,6 +266,7 @@ Settlement Consumer::judge(const Message& m, const Error& error) {
 
 void Consumer::finished(Message message, Result<Reply> result) {
   Settlement how;
+  how.filtered = result && result.value().filtered;
   if (!result) {
     if (stopping_ && may_heal(result.error().kind)) return released(std::move(message));
     how = judge(message, result.error());
@@ -258,11 +284,12 @@ void Consumer::settle(Message message, Settlement how, Result<Reply> result) {
   state_.writes.submit(std::make_unique<SettleOp>(*this, std::move(message), std::move(how), std::move(result)));
 }
 
-void Consumer::settled(bool isolated) {
+void Consumer::settled(const Message& message) {
+  --lanes_[message.action].in_flight;
   --in_flight_;
-  if (isolated) {
+  if (message.isolated) {
     isolated_in_flight_ = false;
-    fresh_ = true;
+    for (auto& [action, lane] : lanes_) lane.fresh = true;
   }
   if (in_flight_ == 0) drained_.cancel();
   pump();

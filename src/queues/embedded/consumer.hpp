@@ -36,7 +36,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Any thread.
   void start();
   /// Something new may be there.
-  void wake();
+  void wake(const WokenActions& actions);
   boost::asio::awaitable<void> stop(core::StopOptions options);
 
   /// Any thread.
@@ -48,14 +48,24 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   bool stopping() const { return stopping_.load(); }
 
  private:
+  /// The progress of one action. Each has its own prefetch limit.
+  struct Lane {
+    std::int64_t cursor = 0, in_flight = 0;
+    bool fresh = true;      ///< there may be something to fetch
+    bool caught_up = true;  ///< FetchRequest::caught_up
+    std::optional<std::int64_t> next_due{};
+  };
   class FetchOp;
   class SettleOp;
   boost::asio::awaitable<void> run();
   void pump();
-  void fetched(core::Result<Fetched> fetched);
+  /// @param results one for each request; none if the transaction failed
+  void fetched(const std::vector<FetchRequest>& requests, std::vector<Fetched> results);
+  void accept(Lane& lane, Fetched fetched);
+  void set_timer();
   void distribute(std::vector<Message> messages);
   void settle(Message message, Settlement how, core::Result<core::Reply> result);
-  void settled(bool isolated);
+  void settled(const Message& message);
   Settlement judge(const Message& message, const core::Error& error);
   boost::asio::awaitable<void> drained(std::chrono::steady_clock::time_point until);
 
@@ -68,11 +78,10 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   std::atomic<unsigned> next_worker_{0};
   std::atomic<std::int64_t> transient_{0};
   bool ready_ = false;     ///< recovery is done
-  bool fresh_ = true;      ///< there may be something to fetch
   bool fetching_ = false;
   std::int64_t in_flight_ = 0;
   bool isolated_in_flight_ = false;
-  std::int64_t cursor_ = 0;
+  std::map<std::string, Lane> lanes_;
 };
 
 }  // namespace flexi::queues::embedded

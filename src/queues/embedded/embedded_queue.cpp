@@ -6,7 +6,6 @@
 
 #include "drivers/sqlite/queries.hpp"
 #include "queues/embedded/consumer.hpp"
-#include "queues/embedded/direct_way.hpp"
 #include "queues/embedded/publisher.hpp"
 
 namespace flexi::queues::embedded {
@@ -39,6 +38,10 @@ struct EmbeddedQueue::Impl {
     std::lock_guard lock(mutex);
     return consumer;
   }
+  Status status_of_others() {
+    std::lock_guard lock(others_mutex);
+    return others ? others() : Status{};
+  }
   asio::awaitable<void> measure();
 
   drivers::sqlite::Database& database;
@@ -50,16 +53,20 @@ struct EmbeddedQueue::Impl {
   bool stopping = false;  ///< on shard 0
   mutable std::mutex mutex;
   std::shared_ptr<Consumer> consumer;  ///< none: nothing consumes
+  std::mutex others_mutex;
+  std::function<Status()> others;
 };
 
 /// Gauges need a look at the table, which nobody takes while nothing moves.
 asio::awaitable<void> EmbeddedQueue::Impl::measure() {
   while (!stopping) {
     auto oldest = co_await database.read([](Connection& c) { return QueueTable::oldest(c); }, {});
-    if (oldest) state.metrics.oldest_age.set(oldest.value() ? static_cast<double>(state.now_micros() - oldest.value()) / 1e6 : 0);
+    const auto other = status_of_others();
+    const auto other_age = static_cast<double>(other.oldest_age.value_or(std::chrono::seconds(0)).count());
+    if (oldest) state.metrics.oldest_age.set(std::max(other_age, oldest.value() ? static_cast<double>(state.now_micros() - oldest.value()) / 1e6 : 0));
     const auto dead = state.dead.load();
-    state.metrics.dead_letters.set(static_cast<double>(dead));
-    state.metrics.depth.set(static_cast<double>(std::max<std::int64_t>(state.held.load() - dead, 0)));
+    state.metrics.dead_letters.set(static_cast<double>(dead + other.dead_letters));
+    state.metrics.depth.set(static_cast<double>(std::max<std::int64_t>(state.quotas.totals().messages - dead, 0) + other.depth));
     if (stopping) break;
     tick.expires_after(std::chrono::seconds(2));
     boost::system::error_code ignored;
@@ -118,15 +125,17 @@ Result<std::unique_ptr<EmbeddedQueue>> EmbeddedQueue::open(Environment environme
   FLEXI_TRY(environment.database.write_now([&state](Connection& c) -> Result<void> {
     FLEXI_TRY(state.table.load(c));
     FLEXI_TRY(auto ledger, QueueTable::ledger(c));
-    const auto total = ledger.total();
-    state.held = total.in_flight + total.dead_lettered;
-    state.held_bytes = total.bytes;
-    state.dead = total.dead_lettered;
+    for (auto& line : ledger.lines) {
+      auto& usage = state.quotas.of(line.action);
+      usage.messages = line.in_flight + line.dead_lettered;
+      usage.bytes = line.bytes;
+    }
+    state.dead = ledger.total().dead_lettered;
     return core::ok();
   }));
   asio::post(impl->scope.executor(), [impl = impl.get()] {
-    impl->state.writes.start([impl] {
-      if (auto consumer = impl->current()) consumer->wake();
+    impl->state.writes.start([impl](const WokenActions& actions) {
+      if (auto consumer = impl->current()) consumer->wake(actions);
     });
     impl->scope.spawn(impl->measure());
   });
@@ -159,12 +168,9 @@ core::awaitable<Result<Reply>> EmbeddedQueue::publish(core::Request request, cor
 
 void EmbeddedQueue::try_again_as(std::map<std::string, QueueOptions, std::less<>> of_actions) { impl_->state.set_options(std::move(of_actions)); }
 
-core::awaitable<Result<Reply>> EmbeddedQueue::publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context) {
-  return impl_->publisher.publish_each(std::move(request), std::move(actions), std::move(context));
-}
-
-std::unique_ptr<DirectDelivery> EmbeddedQueue::direct(std::string name, core::Handler& destination) {
-  return std::make_unique<DirectWay>(impl_->database, impl_->state, std::move(name), destination);
+void EmbeddedQueue::include_in_gauges(std::function<Status()> others) {
+  std::lock_guard lock(impl_->others_mutex);
+  impl_->others = std::move(others);
 }
 
 core::awaitable<Result<core::DeadLetterPage>> EmbeddedQueue::list(unsigned limit, std::string cursor, core::CallContext context) {
@@ -182,16 +188,19 @@ core::awaitable<Result<core::DeadLetter>> EmbeddedQueue::get(core::DeadLetterKey
 
 core::awaitable<Result<void>> EmbeddedQueue::replay(core::DeadLetterKey key, std::optional<std::string> payload, core::CallContext context) {
   if (context.expired()) co_return runtime::cancelled_error(core::Sent::no);
-  if (payload && impl_->state.held_bytes + static_cast<std::int64_t>(payload->size()) > impl_->state.options.max_bytes)
-    co_return core::overloaded("the queue is full: there is no room for another payload");
+  if (payload) {
+    FLEXI_CO_TRY(const auto letter, co_await get(key, context));
+    if (impl_->state.quotas.of(letter.action).bytes + std::ssize(*payload) > impl_->state.options.max_bytes)
+      co_return core::overloaded("the queue is full: there is no room for another payload");
+  }
   auto job = [key = std::move(key), payload = std::move(payload), state = &impl_->state](Connection& c, QueueTable& table) {
     return table.replay(c, key, payload ? &*payload : nullptr, state->now_micros());
   };
-  auto count = [state = &impl_->state](const std::int64_t& grown) {
+  auto count = [state = &impl_->state](const Freed& freed) {
     state->dead.fetch_sub(1);
-    state->held_bytes.fetch_add(grown);
+    state->release(freed);
   };
-  auto moved = co_await impl_->state.writes.call<std::int64_t>(std::move(job), true, std::move(count));
+  auto moved = co_await impl_->state.writes.call<Freed>(std::move(job), true, std::move(count));
   if (!moved) co_return moved.error();
   co_return core::ok();
 }
@@ -199,12 +208,11 @@ core::awaitable<Result<void>> EmbeddedQueue::replay(core::DeadLetterKey key, std
 core::awaitable<Result<void>> EmbeddedQueue::discard(core::DeadLetterKey key, core::CallContext context) {
   if (context.expired()) co_return runtime::cancelled_error(core::Sent::no);
   auto job = [key = std::move(key), state = &impl_->state](Connection& c, QueueTable& table) { return table.discard(c, key, state->now_micros()); };
-  auto count = [state = &impl_->state](const std::pair<std::int64_t, std::int64_t>& removed) {
-    state->dead.fetch_sub(removed.second);
-    state->held.fetch_sub(removed.second);
-    state->held_bytes.fetch_sub(removed.first);
+  auto count = [state = &impl_->state](const Freed& freed) {
+    state->dead.fetch_sub(1);
+    state->release(freed);
   };
-  auto removed = co_await impl_->state.writes.call<std::pair<std::int64_t, std::int64_t>>(std::move(job), false, std::move(count));
+  auto removed = co_await impl_->state.writes.call<Freed>(std::move(job), false, std::move(count));
   if (!removed) co_return removed.error();
   co_return core::ok();
 }
@@ -215,15 +223,13 @@ core::awaitable<Result<core::DeadLettersSwept>> EmbeddedQueue::sweep(core::DeadL
   // A transaction for some: others write in between.
   while (all.more && !context.expired()) {
     auto job = [what, state = &impl_->state](Connection& c, QueueTable& table) { return table.sweep_some(c, what, state->now_micros()); };
-    auto count = [state = &impl_->state, replays](const QueueTable::Swept& swept) {
-      state->dead.fetch_sub(swept.letters);
-      if (replays) return;
-      state->held.fetch_sub(swept.letters);
-      state->held_bytes.fetch_sub(swept.bytes);
+    auto count = [state = &impl_->state](const QueueTable::Swept& swept) {
+      state->dead.fetch_sub(std::ssize(swept.letters));
+      for (auto& freed : swept.letters) state->release(freed);
     };
     auto swept = co_await impl_->state.writes.call<QueueTable::Swept>(std::move(job), replays, std::move(count));
     if (!swept) co_return swept.error();
-    all.letters += static_cast<std::uint64_t>(swept.value().letters);
+    all.letters += swept.value().letters.size();
     all.more = swept.value().more;
   }
   co_return all;
@@ -245,10 +251,13 @@ core::awaitable<Result<EmbeddedQueue::Status>> EmbeddedQueue::status(core::CallC
   auto oldest = co_await impl_->database.read([](Connection& c) { return QueueTable::oldest(c); }, std::move(context));
   if (!oldest) co_return oldest.error();
   auto& state = impl_->state;
+  const auto held = state.quotas.totals();
   Status status;
   status.dead_letters = state.dead.load();
-  status.depth = std::max<std::int64_t>(state.held.load() - status.dead_letters, 0);
-  status.bytes = state.held_bytes.load();
+  status.depth = std::max<std::int64_t>(held.messages - status.dead_letters, 0);
+  status.bytes = held.bytes;
+  status.fill = std::max(static_cast<double>(held.most_messages) / static_cast<double>(state.options.max_messages),
+                         static_cast<double>(held.most_bytes) / static_cast<double>(state.options.max_bytes));
   if (oldest.value() != 0) status.oldest_age = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::microseconds(std::max<std::int64_t>(state.now_micros() - oldest.value(), 0)));
   co_return status;
 }
@@ -276,7 +285,7 @@ core::awaitable<Result<std::vector<core::Account>>> EmbeddedQueue::accounts(core
       const bool by_store = std::find(elsewhere->begin(), elsewhere->end(), line.action) != elsewhere->end();
       account.lines.push_back({.action = line.action, .way = std::string(core::to_string(core::Via::amqp)), .accepted = line.accepted, .stored = by_store ? 0 : line.stored,
                                .dead_lettered = line.dead_lettered, .discarded = line.discarded, .expired = line.expired, .in_flight = line.in_flight,
-                               .duplicates = line.duplicates, .redelivered = line.redelivered});
+                               .duplicates = line.duplicates, .redelivered = line.redelivered, .filtered = line.filtered});
     }
     std::vector<core::Account> all;
     all.push_back(std::move(account));
@@ -305,7 +314,7 @@ bool EmbeddedQueue::purge_some(Connection& connection) { return impl_->state.tab
 
 void EmbeddedQueue::wake() {
   asio::post(impl_->scope.executor(), [impl = impl_.get()] {
-    if (auto consumer = impl->current()) consumer->wake();
+    if (auto consumer = impl->current()) consumer->wake({std::string()});
   });
 }
 

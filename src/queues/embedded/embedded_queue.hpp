@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 
-#include "connectors/direct_delivery.hpp"
 #include "core/dead_letters.hpp"
 #include "core/ledger.hpp"
 #include "core/receipt.hpp"
@@ -51,11 +50,6 @@ class EmbeddedQueue final : public core::Transport, public core::DeadLetters, pu
   /// `stored`: the handler's own Reply or Error. It is tried once: the caller decides about another try, and a failure
   /// that the caller was told is over (discarded), as is one whose deadline has passed (expired).
   core::awaitable<core::Result<core::Reply>> publish(core::Request request, core::CallContext context);
-  /// `accepted` as one message for each of `actions`, by one commit: all of them, or none. Dead letters among them stay what they are.
-  core::awaitable<core::Result<core::Reply>> publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context);
-
-  /// Past the queue to the only destination of messages that are called `name` in it.
-  std::unique_ptr<DirectDelivery> direct(std::string name, core::Handler& destination);
 
   core::awaitable<core::Result<core::DeadLetterPage>> list(unsigned limit, std::string cursor, core::CallContext context) override;
   core::awaitable<core::Result<core::DeadLetter>> get(core::DeadLetterKey key, core::CallContext context) override;
@@ -71,7 +65,10 @@ class EmbeddedQueue final : public core::Transport, public core::DeadLetters, pu
     std::int64_t dead_letters = 0;
     std::int64_t bytes = 0;         ///< payloads of both
     std::optional<std::chrono::seconds> oldest_age{};  ///< of those that wait; none: none does
+    double fill = 0;                ///< the share of its quota that the fullest action uses
   };
+  /// Adds messages that wait elsewhere to the gauges of depth, dead letters and age; {} removes them. The former function is not called afterwards.
+  void include_in_gauges(std::function<Status()> others);
   core::awaitable<core::Result<Status>> status(core::CallContext context);
   /// Actions whose messages have waited longer than `patience`.
   core::awaitable<core::Result<std::vector<Overdue>>> overdue(std::chrono::seconds patience, core::CallContext context);

@@ -19,12 +19,13 @@ struct LedgerLine {
   std::int64_t duplicates = 0;     ///< beside the account
   std::int64_t redelivered = 0;    ///< beside the account: attempts after the first
   std::int64_t bytes = 0;          ///< payload held, queued and dead-lettered
+  std::int64_t filtered = 0;       ///< the part of `stored` that `when` left out
 
   bool adds_up() const { return accepted == stored + dead_lettered + discarded + expired + in_flight; }
   LedgerLine& operator+=(const LedgerLine& other) {
     accepted += other.accepted, stored += other.stored, dead_lettered += other.dead_lettered, discarded += other.discarded;
     expired += other.expired, in_flight += other.in_flight, duplicates += other.duplicates, redelivered += other.redelivered;
-    bytes += other.bytes;
+    bytes += other.bytes, filtered += other.filtered;
     return *this;
   }
 };

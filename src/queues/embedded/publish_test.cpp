@@ -49,42 +49,6 @@ TEST_F(QueueTest, TheSameIdIsADuplicateOrAConflictAlsoAfterConsumption) {
   EXPECT_EQ(handler.seen().size(), 1u);
 }
 
-TEST_F(QueueTest, WhatWentDirectlyIsKnownAndCounted) {
-  open();
-  ScriptedHandler destination;
-  const auto way = queue_->direct("orders@file:out", destination);
-  const auto order = [](const std::string& id, const std::string& text) {
-    auto request = log_request(id);
-    request.action = "orders@file:out";
-    request.payload = core::Json{text};
-    return request;
-  };
-  const std::vector ids{order("a", "1").id, order("b", "2").id};
-  auto look = run(way->look(ids));
-  ASSERT_TRUE(look);
-  EXPECT_EQ(look.value().waiting, 0);
-  EXPECT_EQ(look.value().known, std::vector<bool>({false, false}));
-  auto request = order("a", "1");
-  request.action = "orders";
-  ASSERT_TRUE(run(way->deliver(request, {})));
-  EXPECT_EQ(destination.last().action, "orders@file:out");
-  ASSERT_TRUE(run(way->note({{ids[0], core::Json{"1"}, std::chrono::system_clock::now()}}, "from:in@1")));
-  EXPECT_EQ(run(way->look(ids)).value().known, std::vector<bool>({true, false}));
-  EXPECT_EQ(ledger().accepted, 1);
-  EXPECT_EQ(ledger().stored, 1);
-  const auto receipt = run(queue_->find_receipt(ids[0], {}));
-  ASSERT_TRUE(receipt && receipt.value());
-  EXPECT_EQ(receipt.value()->state, core::Receipt::State::stored);
-
-  EXPECT_TRUE(publish(order("a", "1")).value().duplicate) << "the same by the long way";
-  EXPECT_EQ(publish(order("a", "2")).error().kind, ErrorKind::conflict);
-  ASSERT_TRUE(publish(order("b", "2")));
-  EXPECT_EQ(run(way->look(ids)).value().waiting, 1);
-  reopen();
-  EXPECT_EQ(ledger().accepted, 2);
-  EXPECT_EQ(ledger().in_flight, 1);
-}
-
 TEST_F(QueueTest, AnActionsPayloadIsKeptAsWrittenAndComparedByItsValue) {
   open();
   const auto pay = [](std::string text, bool by_value = true) {

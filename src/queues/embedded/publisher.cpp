@@ -46,11 +46,12 @@ class PublishOp final : public WriteOp {
   }
   asio::any_io_executor executor() const override { return completion_->executor(); }
   bool brings_work() const override { return inserted_ == Inserted::queued; }
+  std::string_view action() const override { return message_.action; }
 
   void answer(const Error* failure) override {
     state_.publishing.fetch_sub(1);
     state_.publishing_bytes.fetch_sub(static_cast<std::int64_t>(message_.payload.size()));
-    if (failure || inserted_ != Inserted::queued) state_.forget(static_cast<std::int64_t>(message_.payload.size()));
+    if (failure || inserted_ != Inserted::queued) state_.forget(message_);
     if (failure) {
       if (wait_ && wait_->seq) state_.waiters.remove(wait_->seq, completion_);
       return completion_->resolve(*failure);
@@ -75,58 +76,10 @@ class PublishOp final : public WriteOp {
   Inserted inserted_ = Inserted::conflict;
 };
 
-/// One message for each of several destinations: all of them are accepted, or none is.
-class PublishEachOp final : public WriteOp {
- public:
-  PublishEachOp(QueueState& state, std::vector<Message> messages, std::int64_t digest, std::shared_ptr<Completion<Reply>> completion)
-      : state_(state), messages_(std::move(messages)), digest_(digest), completion_(std::move(completion)) {}
-
-  Result<void> run(Connection& c, QueueTable& table) override {
-    for (auto& message : messages_) {
-      FLEXI_TRY(auto conflicts, table.conflicts(c, message, digest_));
-      conflict_ = conflict_ || conflicts;
-    }
-    for (auto& message : messages_) {
-      if (conflict_) break;
-      FLEXI_TRY(auto inserted, table.insert(c, message, digest_));
-      inserted_.push_back(inserted);
-    }
-    return core::ok();
-  }
-  asio::any_io_executor executor() const override { return completion_->executor(); }
-  bool brings_work() const override { return has(Inserted::queued); }
-
-  void answer(const Error* failure) override {
-    const auto bytes = static_cast<std::int64_t>(messages_.front().payload.size());
-    for (std::size_t i = 0; i < messages_.size(); ++i) {
-      state_.publishing.fetch_sub(1);
-      state_.publishing_bytes.fetch_sub(bytes);
-      const bool queued = !failure && i < inserted_.size() && inserted_[i] == Inserted::queued;
-      if (!queued) state_.forget(bytes);
-      if (!failure) (queued ? state_.metrics.published : state_.metrics.duplicates).add();
-    }
-    if (failure) return completion_->resolve(*failure);
-    if (conflict_) return completion_->resolve(core::conflict("this id was used for another payload"));
-    Reply reply;
-    reply.message = "queued";
-    reply.duplicate = !has(Inserted::queued);
-    completion_->resolve(std::move(reply));
-  }
-
- private:
-  bool has(Inserted what) const { return std::find(inserted_.begin(), inserted_.end(), what) != inserted_.end(); }
-  QueueState& state_;
-  std::vector<Message> messages_;
-  const std::int64_t digest_;
-  std::shared_ptr<Completion<Reply>> completion_;
-  std::vector<Inserted> inserted_;
-  bool conflict_ = false;
-};
-
 }  // namespace
 
 /// Counts the message as held before it is, so that the limit holds for publishes under way too.
-Result<void> Publisher::reserve(std::int64_t bytes) {
+Result<void> Publisher::reserve(Quotas::Usage& usage, std::int64_t bytes) {
   const auto leave = [&] {
     state_.publishing.fetch_sub(1);
     state_.publishing_bytes.fetch_sub(bytes);
@@ -136,10 +89,11 @@ Result<void> Publisher::reserve(std::int64_t bytes) {
     leave();
     return overloaded("the queue is busy, try again later");
   }
-  const bool full = state_.held.fetch_add(1) >= state_.options.max_messages;
-  if (state_.held_bytes.fetch_add(bytes) + bytes > state_.options.max_bytes || full) {
+  const bool full = usage.messages.fetch_add(1) >= state_.options.max_messages;
+  if (usage.bytes.fetch_add(bytes) + bytes > state_.options.max_bytes || full) {
     leave();
-    state_.forget(bytes);
+    usage.messages -= 1;
+    usage.bytes -= bytes;
     state_.metrics.refused.add();
     return overloaded("the queue is full");
   }
@@ -179,12 +133,13 @@ core::awaitable<Result<Reply>> Publisher::publish(core::Request request, core::C
   const auto patience = std::min(context.remaining(), state_.options.max_wait);
   if (stored) message.expires_at = state_.now_micros() + patience.count() * 1000;
 
-  if (stored && state_.waiting.fetch_add(1) >= state_.options.max_waiters) {
-    state_.waiting.fetch_sub(1);
+  auto& usage = state_.quotas.of(message.action);
+  if (stored && usage.waiters.fetch_add(1) >= state_.options.max_waiters) {
+    usage.waiters.fetch_sub(1);
     co_return overloaded("too many callers wait for the queue");
   }
-  if (auto room = reserve(static_cast<std::int64_t>(message.payload.size())); !room) {
-    if (stored) state_.waiting.fetch_sub(1);
+  if (auto room = reserve(usage, static_cast<std::int64_t>(message.payload.size())); !room) {
+    if (stored) usage.waiters.fetch_sub(1);
     co_return room.error();
   }
   auto late = runtime::cancelled_error(core::Sent::maybe);
@@ -203,36 +158,10 @@ core::awaitable<Result<Reply>> Publisher::publish(core::Request request, core::C
   };
   auto result = co_await runtime::wait_for_completion<Reply>(std::move(start), late);
   if (wait) {
-    state_.waiting.fetch_sub(1);
+    usage.waiters.fetch_sub(1);
     if (wait->seq) state_.waiters.remove(wait->seq, mine);
   }
   co_return result;
-}
-
-core::awaitable<Result<Reply>> Publisher::publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context) {
-  if (context.expired()) co_return runtime::cancelled_error(core::Sent::no);
-  std::vector<Message> messages;
-  for (auto& action : actions) {
-    request.action = std::move(action);
-    FLEXI_CO_TRY(auto message, message_of(request, context));
-    messages.push_back(std::move(message));
-  }
-  const auto digest = digest_of(request.payload, messages.front().payload);
-  for (std::size_t i = 0; i < messages.size(); ++i) {
-    const auto bytes = static_cast<std::int64_t>(messages[i].payload.size());
-    auto room = reserve(bytes);
-    if (room) continue;
-    for (; i > 0; --i) {
-      state_.publishing.fetch_sub(1);
-      state_.publishing_bytes.fetch_sub(bytes);
-      state_.forget(bytes);
-    }
-    co_return room.error();
-  }
-  auto start = [this, &messages, digest](std::shared_ptr<Completion<Reply>> completion) {
-    state_.writes.submit(std::make_unique<PublishEachOp>(state_, std::move(messages), digest, std::move(completion)));
-  };
-  co_return co_await runtime::wait_for_completion<Reply>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
 }
 
 }  // namespace flexi::queues::embedded

@@ -11,12 +11,10 @@ class Publisher {
   explicit Publisher(QueueState& state) : state_(state) {}
   /// @param consumed whether a consumer runs: without one nobody would answer `stored`
   core::awaitable<core::Result<core::Reply>> publish(core::Request request, core::CallContext context, bool consumed);
-  /// `accepted`, once for each of several actions, in one transaction.
-  core::awaitable<core::Result<core::Reply>> publish_each(core::Request request, std::vector<std::string> actions, core::CallContext context);
 
  private:
   core::Result<Message> message_of(core::Request& request, const core::CallContext& context) const;
-  core::Result<void> reserve(std::int64_t bytes);
+  core::Result<void> reserve(Quotas::Usage& usage, std::int64_t bytes);
   QueueState& state_;
 };
 

@@ -25,7 +25,7 @@ Result<std::int64_t> digest_of_given(std::string_view action, const std::string&
 
 }  // namespace
 
-Result<std::int64_t> QueueTable::replay(Connection& c, const core::DeadLetterKey& key, const std::string* payload, std::int64_t now) {
+Result<Freed> QueueTable::replay(Connection& c, const core::DeadLetterKey& key, const std::string* payload, std::int64_t now) {
   FLEXI_TRY(const auto dead, find_dead_letter(c, kDeadLetters, key));
   const auto bytes = std::ssize(dead.letter.payload);
   std::int64_t digest = 0;
@@ -45,7 +45,7 @@ Result<std::int64_t> QueueTable::replay(Connection& c, const core::DeadLetterKey
   auto rows = c.use("DELETE FROM queue_dead WHERE seq = ?1");
   rows.bind(1, dead.seq);
   FLEXI_TRY(rows.run());
-  if (!payload) return grown;
+  if (!payload) return Freed{dead.letter.action, 0, -grown};
   {
     auto changed = c.use("UPDATE queue_messages SET payload = ?2 WHERE seq = ?1");
     changed.bind(1, dead.seq).bind(2, std::string_view(*payload));
@@ -55,10 +55,10 @@ Result<std::int64_t> QueueTable::replay(Connection& c, const core::DeadLetterKey
   auto id = c.use("UPDATE queue_ids SET digest = ?2 WHERE seq = ?1");
   id.bind(1, dead.seq).bind(2, digest);
   FLEXI_TRY(id.run());
-  return grown;
+  return Freed{dead.letter.action, 0, -grown};
 }
 
-Result<std::pair<std::int64_t, std::int64_t>> QueueTable::discard(Connection& c, const core::DeadLetterKey& key, std::int64_t now) {
+Result<Freed> QueueTable::discard(Connection& c, const core::DeadLetterKey& key, std::int64_t now) {
   FLEXI_TRY(const auto dead, find_dead_letter(c, kDeadLetters, key));
   const auto bytes = std::ssize(dead.letter.payload);
   auto& account = line(dead.letter.action);
@@ -78,7 +78,7 @@ Result<std::pair<std::int64_t, std::int64_t>> QueueTable::discard(Connection& c,
   auto rows = c.use("DELETE FROM queue_dead WHERE seq = ?1");
   rows.bind(1, dead.seq);
   FLEXI_TRY(rows.run());
-  return std::pair(bytes, std::int64_t{1});
+  return Freed{dead.letter.action, 1, bytes};
 }
 
 Result<QueueTable::Swept> QueueTable::sweep_some(Connection& c, const core::DeadLetterSweep& what, std::int64_t now) {
@@ -86,15 +86,10 @@ Result<QueueTable::Swept> QueueTable::sweep_some(Connection& c, const core::Dead
   FLEXI_TRY(const auto keys, next_dead_letters(c, kDeadLetters, what, kStep));
   Swept swept{.more = std::ssize(keys) == kStep};
   for (auto& key : keys) {
-    std::pair<std::int64_t, std::int64_t> ended{0, 0};  // bytes, letters
-    auto done = what.fate == core::DeadLetterSweep::Fate::discard ? discard(c, key, now) : Result<std::pair<std::int64_t, std::int64_t>>(ended);
-    if (what.fate == core::DeadLetterSweep::Fate::replay) {
-      if (auto moved = replay(c, key, nullptr, now)) done = std::pair<std::int64_t, std::int64_t>(0, 1);
-      else done = moved.error();
-    }
+    auto done = what.fate == core::DeadLetterSweep::Fate::discard ? discard(c, key, now) : replay(c, key, nullptr, now);
     if (!done && done.error().kind == core::ErrorKind::not_found) continue;  // it went with another of its id
     if (!done) return done.error();
-    swept.bytes += done.value().first, swept.letters += done.value().second;
+    swept.letters.push_back(std::move(done).value());
   }
   return swept;
 }
@@ -226,7 +221,7 @@ Result<core::Receipt> read_receipt(const Statement& row) {
     receipt.at = core::from_unix_micros(row.integer(9));
     receipt.reason = row.text(10);
   } else {
-    receipt.state = State::stored;
+    receipt.state = row.integer(16) ? State::filtered : State::stored;
     receipt.at = core::from_unix_micros(row.integer(2));  // or when it was accepted, where it did not take long
     receipt.attempts = static_cast<unsigned>(row.integer(14));
   }
@@ -240,8 +235,8 @@ Result<core::Receipt> read_receipt(const Statement& row) {
 Result<std::vector<core::Receipt>> QueueTable::find(Connection& c, std::string_view id) {
   // The same id may stand for a message of each action.
   auto rows = c.use("SELECT i.id, i.action, i.kept_since, m.accepted_at, m.attempts, m.due_at, m.due_at = ?2 OR (m.due_at = 0 AND m.seq <= k.fetched_to), "
-                    "d.accepted_at, d.attempts, d.dead_at, d.reason, coalesce(m.traceparent, d.traceparent), coalesce(m.hops, d.hops), m.reason, i.attempts, i.hops "
-                    "FROM queue_ids i JOIN queue_mark k LEFT JOIN queue_messages m ON m.seq = i.seq LEFT JOIN queue_dead d ON d.seq = i.seq "
+                    "d.accepted_at, d.attempts, d.dead_at, d.reason, coalesce(m.traceparent, d.traceparent), coalesce(m.hops, d.hops), m.reason, i.attempts, i.hops, i.filtered "
+                    "FROM queue_ids i LEFT JOIN queue_ledger k ON k.action = i.action LEFT JOIN queue_messages m ON m.seq = i.seq LEFT JOIN queue_dead d ON d.seq = i.seq "
                     "WHERE i.id = ?1 ORDER BY i.seq DESC");
   rows.bind(1, id).bind(2, kBeingHandled);
   std::vector<core::Receipt> all;
@@ -287,7 +282,7 @@ Result<std::string> QueueTable::book(Connection& c) {
 
 Result<Ledger> QueueTable::ledger(Connection& c) {
   Ledger ledger;
-  auto rows = c.use("SELECT action, accepted, stored, dead_lettered, discarded, expired, in_flight, duplicates, redelivered, bytes "
+  auto rows = c.use("SELECT action, accepted, stored, dead_lettered, discarded, expired, in_flight, duplicates, redelivered, bytes, filtered "
                     "FROM queue_ledger ORDER BY action");
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
@@ -295,7 +290,7 @@ Result<Ledger> QueueTable::ledger(Connection& c) {
     LedgerLine l;
     l.action = rows.text(0), l.accepted = rows.integer(1), l.stored = rows.integer(2), l.dead_lettered = rows.integer(3);
     l.discarded = rows.integer(4), l.expired = rows.integer(5), l.in_flight = rows.integer(6), l.duplicates = rows.integer(7);
-    l.redelivered = rows.integer(8), l.bytes = rows.integer(9);
+    l.redelivered = rows.integer(8), l.bytes = rows.integer(9), l.filtered = rows.integer(10);
     ledger.lines.push_back(std::move(l));
   }
   return ledger;

@@ -7,15 +7,15 @@ using namespace std::chrono_literals;
 
 void QueueOptions::describe(runtime::OptionVisitor& v) {
   constexpr std::int64_t kBillion = 1'000'000'000;
-  v.field("max_messages", max_messages, "Messages that the queue holds, dead letters included; one more is refused with 429", {.least = 1, .most = kBillion});
+  v.field("max_messages", max_messages, "Undelivered messages of one action, dead letters included; one more is refused with 429", {.least = 1, .most = kBillion});
   v.field("max_bytes", max_bytes, "Size of their payloads together; beyond it messages are refused with 429", {.least = 1 << 20, .most = kBillion * 1000});
   v.field("max_waiting_writes", max_waiting_writes, "Messages that may wait to be written to disk; one more is refused with 429", {.least = 1, .most = 1'000'000});
   v.field("max_waiting_bytes", max_waiting_bytes, "Size of their payloads together; beyond it messages are refused with 429", {.least = 1 << 20, .most = kBillion * 1000});
-  v.field("max_waiters", max_waiters, "Callers that may wait until their message is stored; one more is refused with 429", {.least = 0, .most = 1'000'000});
+  v.field("max_waiters", max_waiters, "Callers of one action that may wait until their message is stored; one more is refused with 429", {.least = 0, .most = 1'000'000});
   v.field("max_transient", max_transient, "Logins that may wait in memory; one more is refused with 429", {.least = 0, .most = 1'000'000});
   v.field("max_wait", max_wait, "How long a caller without a deadline waits until its message is stored", {.least = 1ms, .most = 24h});
-  v.field("prefetch", prefetch, "Messages that are taken from the queue and not yet finished", {.least = 1, .most = 10'000});
-  v.field("concurrency", concurrency, "Messages that are handled at once; 1 keeps their order", {.least = 1, .most = {prefetch, "prefetch"}});
+  v.field("prefetch", prefetch, "Messages of one action that are taken from the queue and not yet finished", {.least = 1, .most = 10'000});
+  v.field("concurrency", concurrency, "Messages of one action that are handled at once; 1 keeps their order", {.least = 1, .most = {prefetch, "prefetch"}});
   v.field("attempt_timeout", attempt_timeout, "Time that one attempt to handle a message may take", {.least = 1ms, .most = 24h});
   v.field("retry_delay", retry_delay, "Pause before a failed message is tried again, the first time", {.least = 0, .most = 24h});
   v.field("retry_factor", retry_factor, "Each further pause is longer by this factor", {.least = 1, .most = 100});

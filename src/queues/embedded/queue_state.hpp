@@ -6,6 +6,7 @@
 #include <map>
 
 #include "core/timestamp.hpp"
+#include "queues/embedded/quotas.hpp"
 #include "queues/embedded/waiters.hpp"
 #include "queues/embedded/write_batcher.hpp"
 #include "runtime/async/shards.hpp"
@@ -39,9 +40,11 @@ struct QueueState {
     of_actions_ = std::move(of_actions);
   }
   /// A message left the queue and the dead letters.
-  void forget(std::int64_t bytes) {
-    held.fetch_sub(1);
-    held_bytes.fetch_sub(bytes);
+  void forget(const Message& message) { release({message.action, 1, std::ssize(message.payload)}); }
+  void release(const Freed& freed) {
+    auto& usage = quotas.of(freed.action);
+    usage.messages -= freed.messages;
+    usage.bytes -= freed.bytes;
   }
 
   const QueueOptions options;
@@ -52,9 +55,9 @@ struct QueueState {
   QueueTable table;
   WriteBatcher writes;
   Waiters waiters;
-  std::atomic<std::int64_t> held{0}, held_bytes{0};  ///< queued and dead-lettered, with publishes under way
+  Quotas quotas;
   std::atomic<std::int64_t> dead{0};
-  std::atomic<std::int64_t> publishing{0}, publishing_bytes{0}, waiting{0};
+  std::atomic<std::int64_t> publishing{0}, publishing_bytes{0};
 
  private:
   mutable std::mutex mutex_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "queues/embedded/queue_table.hpp"
 
-#include "core/hops.hpp"
 #include "core/timestamp.hpp"
 
 namespace flexi::queues::embedded {
@@ -72,15 +71,26 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
   ALTER TABLE queue_messages ADD COLUMN reason TEXT NOT NULL DEFAULT '';
   ALTER TABLE queue_ids ADD COLUMN attempts INTEGER NOT NULL DEFAULT 0;
   ALTER TABLE queue_ids ADD COLUMN hops TEXT NOT NULL DEFAULT '';
+)"},
+// Each action is fetched separately, so it has its own mark and its own range of the index. Filtered messages are recorded.
+{7, R"(
+  ALTER TABLE queue_ledger ADD COLUMN filtered INTEGER NOT NULL DEFAULT 0;
+  ALTER TABLE queue_ledger ADD COLUMN fetched_to INTEGER NOT NULL DEFAULT 0;
+  UPDATE queue_ledger SET fetched_to = (SELECT fetched_to FROM queue_mark);
+  DROP TABLE queue_mark;
+  ALTER TABLE queue_ids ADD COLUMN filtered INTEGER NOT NULL DEFAULT 0;
+  DROP INDEX queue_due;
+  CREATE INDEX queue_due ON queue_messages(action, due_at) WHERE due_at > 0;
 )"}};
 
-#define FLEXI_QUEUE_COLUMNS "seq, id, action, payload, accepted_at, expires_at, attempts, deliveries, traceparent, caller, id_from_caller, hops, untaken"
+#define FLEXI_QUEUE_COLUMNS "seq, id, action, payload, accepted_at, expires_at, attempts, deliveries, traceparent, caller, id_from_caller, hops, untaken, due_at"
 
 Message read_message(const Statement& row) {
   Message m;
   m.seq = row.integer(0), m.id = row.text(1), m.action = row.text(2), m.payload = row.text(3);
   m.accepted_at = row.integer(4), m.expires_at = row.integer(5), m.attempts = row.integer(6), m.deliveries = row.integer(7);
   m.traceparent = row.text(8), m.caller = row.text(9), m.id_from_caller = row.integer(10) != 0, m.hops = row.text(11), m.untaken = row.integer(12);
+  m.due_at = row.integer(13);
   return m;
 }
 
@@ -105,11 +115,12 @@ Result<void> QueueTable::load(Connection& c) {
 
 Result<void> QueueTable::flush(Connection& c) {
   for (auto& [action, d] : deltas_) {
-    auto add = c.use("INSERT INTO queue_ledger VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT(action) DO UPDATE SET "
+    auto add = c.use("INSERT INTO queue_ledger VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, 0) ON CONFLICT(action) DO UPDATE SET "
                      "accepted = accepted + ?2, stored = stored + ?3, dead_lettered = dead_lettered + ?4, discarded = discarded + ?5, "
-                     "expired = expired + ?6, in_flight = in_flight + ?7, duplicates = duplicates + ?8, redelivered = redelivered + ?9, bytes = bytes + ?10");
+                     "expired = expired + ?6, in_flight = in_flight + ?7, duplicates = duplicates + ?8, redelivered = redelivered + ?9, bytes = bytes + ?10, "
+                     "filtered = filtered + ?11");
     add.bind(1, std::string_view(action)).bind(2, d.accepted).bind(3, d.stored).bind(4, d.dead_lettered).bind(5, d.discarded);
-    add.bind(6, d.expired).bind(7, d.in_flight).bind(8, d.duplicates).bind(9, d.redelivered).bind(10, d.bytes);
+    add.bind(6, d.expired).bind(7, d.in_flight).bind(8, d.duplicates).bind(9, d.redelivered).bind(10, d.bytes).bind(11, d.filtered);
     FLEXI_TRY(add.run());
   }
   deltas_.clear();
@@ -135,17 +146,15 @@ Result<bool> QueueTable::take_back(Connection& c, Message& m) {
   return true;
 }
 
-Result<bool> QueueTable::insert_id(Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
-                                   std::string_view hops) {
-  auto row = c.use("INSERT INTO queue_ids VALUES(?1, ?2, ?3, ?4, ?5, 0, ?6) ON CONFLICT(id, action) DO NOTHING");
-  row.bind(1, next_seq_).bind(2, id).bind(3, action).bind(4, digest).bind(5, accepted_at).bind(6, hops);
+Result<bool> QueueTable::insert_id(Connection& c, const Message& m, std::int64_t digest) {
+  auto row = c.use("INSERT INTO queue_ids VALUES(?1, ?2, ?3, ?4, ?5, 0, '', 0) ON CONFLICT(id, action) DO NOTHING");
+  row.bind(1, next_seq_).bind(2, std::string_view(m.id)).bind(3, std::string_view(m.action)).bind(4, digest).bind(5, m.accepted_at);
   FLEXI_TRY(row.run());
   return c.changes() > 0;
 }
 
 Result<Inserted> QueueTable::insert(Connection& c, Message& m, std::int64_t digest) {
-  const auto hops = is_delivery(m.action) ? core::lengthen_hops(m.hops, core::from_unix_micros(m.accepted_at)) : std::string();
-  FLEXI_TRY(const bool is_new, insert_id(c, m.id, m.action, digest, m.accepted_at, hops));
+  FLEXI_TRY(const bool is_new, insert_id(c, m, digest));
   auto& account = line(m.action);
   if (!is_new) {
     auto known = c.use("SELECT seq, digest, EXISTS(SELECT 1 FROM queue_messages m WHERE m.seq = i.seq), "
@@ -167,6 +176,7 @@ Result<Inserted> QueueTable::insert(Connection& c, Message& m, std::int64_t dige
   FLEXI_TRY(auto again, take_back(c, m));
   if (!again) account.accepted += 1;
   m.seq = next_seq_++;
+  if (m.due_at == 0) first_unfetched_.try_emplace(m.action, m.seq);
   auto row = c.use("INSERT INTO queue_messages VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?12, ?11, 0, ?7, ?8, ?9, ?10, 0, '')");
   row.bind(1, m.seq).bind(2, std::string_view(m.id)).bind(3, std::string_view(m.action)).bind(4, std::string_view(m.payload));
   row.bind(5, m.accepted_at).bind(6, m.expires_at).bind(7, std::string_view(m.traceparent)).bind(8, std::string_view(m.caller));
@@ -176,43 +186,18 @@ Result<Inserted> QueueTable::insert(Connection& c, Message& m, std::int64_t dige
   return Inserted::queued;
 }
 
-Result<void> QueueTable::insert_delivered(Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
-                                          std::string_view hops) {
-  FLEXI_TRY(const bool is_new, insert_id(c, id, action, digest, accepted_at, hops));
-  auto& account = line(action);
-  if (!is_new) account.duplicates += 1;
-  else ++next_seq_, account.accepted += 1, account.stored += 1;
-  return core::ok();
-}
-
-Result<bool> QueueTable::knows(Connection& c, std::string_view id, std::string_view action) {
-  auto row = c.use("SELECT 1 FROM queue_ids WHERE id = ?1 AND action = ?2");
-  return row.bind(1, id).bind(2, action).step();
-}
-
-Result<std::int64_t> QueueTable::waiting(Connection& c, std::string_view action) {
-  auto row = c.use("SELECT in_flight FROM queue_ledger WHERE action = ?1");
-  FLEXI_TRY(auto found, row.bind(1, action).step());
-  return found ? row.integer(0) : 0;
-}
-
-Result<bool> QueueTable::conflicts(Connection& c, const Message& m, std::int64_t digest) {
-  auto id = c.use("SELECT 1 FROM queue_ids WHERE id = ?1 AND action = ?2 AND digest != ?3");
-  return id.bind(1, std::string_view(m.id)).bind(2, std::string_view(m.action)).bind(3, digest).step();
-}
-
 Result<Fetched> QueueTable::fetch(Connection& c, const FetchRequest& request) {
   Fetched fetched;
   fetched.cursor = request.cursor;
   FLEXI_TRY(take_due(c, request, fetched));
   FLEXI_TRY(take_new(c, request, fetched));
   if (fetched.cursor != request.cursor) {
-    auto mark = c.use("UPDATE queue_mark SET fetched_to = max(fetched_to, ?1)");
-    mark.bind(1, fetched.cursor);
+    auto mark = c.use("INSERT INTO queue_ledger VALUES(?2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, ?1) ON CONFLICT(action) DO UPDATE SET fetched_to = max(fetched_to, ?1)");
+    mark.bind(1, fetched.cursor).bind(2, std::string_view(request.action));
     FLEXI_TRY(mark.run());
   }
-  auto next = c.use("SELECT min(due_at) FROM queue_messages WHERE due_at > 0 AND due_at > ?1 AND due_at < ?2");
-  next.bind(1, request.now).bind(2, kBeingHandled);
+  auto next = c.use("SELECT min(due_at) FROM queue_messages WHERE action = ?3 AND due_at > 0 AND due_at > ?1 AND due_at < ?2");
+  next.bind(1, request.now).bind(2, kBeingHandled).bind(3, std::string_view(request.action));
   FLEXI_TRY(next.step());
   if (!next.is_null(0)) fetched.next_due = next.integer(0);
   return fetched;
@@ -222,8 +207,8 @@ Result<void> QueueTable::take_due(Connection& c, const FetchRequest& request, Fe
   std::vector<Message> due;
   {
     // Beyond the limit by as many as may be suspects that have to wait for another suspect.
-    auto rows = c.use("SELECT " FLEXI_QUEUE_COLUMNS " FROM queue_messages WHERE due_at > 0 AND due_at <= ?1 ORDER BY due_at LIMIT ?2");
-    rows.bind(1, request.now).bind(2, request.limit + options_.prefetch);
+    auto rows = c.use("SELECT " FLEXI_QUEUE_COLUMNS " FROM queue_messages WHERE action = ?3 AND due_at > 0 AND due_at <= ?1 ORDER BY due_at LIMIT ?2");
+    rows.bind(1, request.now).bind(2, request.limit + options_.prefetch).bind(3, std::string_view(request.action));
     for (;;) {
       FLEXI_TRY(auto found, rows.step());
       if (!found) break;
@@ -267,11 +252,17 @@ Result<void> QueueTable::take_new(Connection& c, const FetchRequest& request, Fe
     fetched.more = true;
     return core::ok();
   }
+  auto after = request.cursor;
+  if (request.caught_up) {
+    const auto first = first_unfetched_.find(request.action);
+    if (first == first_unfetched_.end()) return core::ok();
+    after = std::max(after, first->second - 1);
+  }
   std::vector<Message> expired;
   std::int64_t seen = 0;
   {
-    auto rows = c.use("SELECT " FLEXI_QUEUE_COLUMNS " FROM queue_messages WHERE seq > ?1 AND due_at = 0 ORDER BY seq LIMIT ?2");
-    rows.bind(1, request.cursor).bind(2, room);
+    auto rows = c.use("SELECT " FLEXI_QUEUE_COLUMNS " FROM queue_messages WHERE seq > ?1 AND action = ?3 AND due_at = 0 ORDER BY seq LIMIT ?2");
+    rows.bind(1, after).bind(2, room).bind(3, std::string_view(request.action));
     for (;;) {
       FLEXI_TRY(auto found, rows.step());
       if (!found) break;
@@ -283,6 +274,7 @@ Result<void> QueueTable::take_new(Connection& c, const FetchRequest& request, Fe
     }
   }
   if (seen == room) fetched.more = true;
+  else first_unfetched_.erase(request.action);
   for (auto& m : expired) {
     FLEXI_TRY(expire(c, m, request.now));
     fetched.expired.push_back(std::move(m));
@@ -365,10 +357,11 @@ Result<bool> QueueTable::settle(Connection& c, const Message& m, Settlement& how
     return true;
   }
   line(m.action).stored += 1;
+  if (how.filtered) line(m.action).filtered += 1;
   // kept_since was accepted_at, which is near enough unless the message took long.
-  if (now - m.accepted_at > options_.keep_ids.count() * 1000 / 24 || (m.attempts > 0 && is_delivery(m.action))) {
-    auto id = c.use("UPDATE queue_ids SET kept_since = ?2, attempts = ?3 WHERE seq = ?1");
-    id.bind(1, m.seq).bind(2, now).bind(3, m.attempts);
+  if (now - m.accepted_at > options_.keep_ids.count() * 1000 / 24 || m.due_at > 0 || how.filtered) {
+    auto id = c.use("UPDATE queue_ids SET kept_since = ?2, attempts = ?3, filtered = ?4 WHERE seq = ?1");
+    id.bind(1, m.seq).bind(2, now).bind(3, m.attempts).bind(4, std::int64_t{how.filtered});
     FLEXI_TRY(id.run());
   }
   return true;
@@ -377,7 +370,8 @@ Result<bool> QueueTable::settle(Connection& c, const Message& m, Settlement& how
 Result<void> QueueTable::recover(Connection& c, std::int64_t now) {
   {
     auto handled = c.use("UPDATE queue_messages SET deliveries = deliveries + 1, due_at = ?1 + deliveries "
-                         "WHERE due_at = 0 AND seq <= (SELECT fetched_to FROM queue_mark)");
+                         "WHERE due_at = 0 AND seq <= (SELECT max(fetched_to) FROM queue_ledger) "
+                         "AND seq <= (SELECT fetched_to FROM queue_ledger l WHERE l.action = queue_messages.action)");
     handled.bind(1, now);
     FLEXI_TRY(handled.run());
   }
@@ -387,7 +381,7 @@ Result<void> QueueTable::recover(Connection& c, std::int64_t now) {
     handled.bind(1, now).bind(2, kBeingHandled);
     FLEXI_TRY(handled.run());
   }
-  return c.use("UPDATE queue_mark SET fetched_to = 0").run();
+  return c.use("UPDATE queue_ledger SET fetched_to = 0").run();
 }
 
 Result<void> QueueTable::release_all(Connection& c, std::int64_t now) {
@@ -396,7 +390,7 @@ Result<void> QueueTable::release_all(Connection& c, std::int64_t now) {
     handled.bind(1, now).bind(2, kBeingHandled);
     FLEXI_TRY(handled.run());
   }
-  return c.use("UPDATE queue_mark SET fetched_to = 0").run();
+  return c.use("UPDATE queue_ledger SET fetched_to = 0").run();
 }
 
 #undef FLEXI_QUEUE_COLUMNS

@@ -28,7 +28,7 @@ struct Message {
   std::int64_t attempts = 0;    ///< that failed
   std::int64_t deliveries = 0;  ///< during which the process died
   std::int64_t untaken = 0;     ///< of the attempts: nobody took it, which is not its fault
-  std::int64_t due_at = 0;      ///< of a new one: not to be handled before; 0: at once
+  std::int64_t due_at = 0;      ///< not to be handled before; 0: at once
   std::string traceparent;
   std::string hops;  ///< shortened since accepted_at (core::shorten_hops)
   std::string caller;
@@ -50,7 +50,15 @@ inline constexpr std::string_view kDeadLetters = "queue_dead";  ///< their table
 
 enum class Inserted { queued, pending, finished, dead, conflict };
 
+/// The quota that an action gets back. The bytes are negative if a replay made a payload larger.
+struct Freed {
+  std::string action;
+  std::int64_t messages = 0, bytes = 0;
+};
+
 struct FetchRequest {
+  std::string action;
+  bool caught_up = false;   ///< the action's last fetch was committed, and left no first-time message
   std::int64_t cursor = 0;  ///< the last first-time message fetched by this run
   std::int64_t limit = 0;
   std::int64_t now = 0;
@@ -73,6 +81,7 @@ struct Settlement {
   std::int64_t due_at = 0;         ///< retry
   std::string reason{};            ///< dead, refused
   bool maybe_stored = false;       ///< refused: the attempt may have reached the store
+  bool filtered = false;           ///< stored: the action's `when` left it out
   std::optional<Kind> became{};    ///< set by settle(): `if_accepted`, where that held
 };
 
@@ -92,14 +101,6 @@ class QueueTable {
   core::Result<void> flush(drivers::sqlite::Connection& c);
 
   core::Result<Inserted> insert(drivers::sqlite::Connection& c, Message& message, std::int64_t digest);
-  /// Whether the id is known with another payload.
-  core::Result<bool> conflicts(drivers::sqlite::Connection& c, const Message& message, std::int64_t digest);
-  /// Of one that its destination has already: no row but that of its id.
-  core::Result<void> insert_delivered(drivers::sqlite::Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
-                                      std::string_view hops);
-  static core::Result<bool> knows(drivers::sqlite::Connection& c, std::string_view id, std::string_view action);
-  /// Messages of an action that are no dead letters.
-  static core::Result<std::int64_t> waiting(drivers::sqlite::Connection& c, std::string_view action);
   core::Result<Fetched> fetch(drivers::sqlite::Connection& c, const FetchRequest& request);
   /// @return false where the message was gone already
   core::Result<bool> settle(drivers::sqlite::Connection& c, const Message& message, Settlement& how, std::int64_t now);
@@ -112,13 +113,11 @@ class QueueTable {
   /// Makes dead letters of all messages. For a queue that nobody serves.
   core::Result<void> bury_all(drivers::sqlite::Connection& c, std::string_view reason, std::int64_t now);
   /// @param payload takes the place of the letter's; null: it goes as it is
-  /// @return by how many bytes the payload has grown
-  core::Result<std::int64_t> replay(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, const std::string* payload, std::int64_t now);
-  /// @return payload bytes and letters removed
-  core::Result<std::pair<std::int64_t, std::int64_t>> discard(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, std::int64_t now);
-  /// What a part of a sweep did: letters, and payload bytes that went with them.
+  core::Result<Freed> replay(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, const std::string* payload, std::int64_t now);
+  core::Result<Freed> discard(drivers::sqlite::Connection& c, const core::DeadLetterKey& key, std::int64_t now);
+  /// What a part of a sweep did.
   struct Swept {
-    std::int64_t letters = 0, bytes = 0;
+    std::vector<Freed> letters{};
     bool more = false;
   };
   core::Result<Swept> sweep_some(drivers::sqlite::Connection& c, const core::DeadLetterSweep& what, std::int64_t now);
@@ -144,8 +143,7 @@ class QueueTable {
   core::Result<void> take_due(drivers::sqlite::Connection& c, const FetchRequest& request, Fetched& fetched);
   core::Result<void> take_new(drivers::sqlite::Connection& c, const FetchRequest& request, Fetched& fetched);
   /// @return false: it is known
-  core::Result<bool> insert_id(drivers::sqlite::Connection& c, std::string_view id, std::string_view action, std::int64_t digest, std::int64_t accepted_at,
-                               std::string_view hops);
+  core::Result<bool> insert_id(drivers::sqlite::Connection& c, const Message& message, std::int64_t digest);
   core::Result<bool> take_back(drivers::sqlite::Connection& c, Message& message);
   core::Result<bool> remove(drivers::sqlite::Connection& c, const Message& message);
   core::Result<bool> bury(drivers::sqlite::Connection& c, const Message& message, std::int64_t attempts, std::string_view reason, std::int64_t now);
@@ -155,6 +153,8 @@ class QueueTable {
 
   const QueueOptions& options_;
   std::int64_t next_seq_ = 1;
+  /// Each action's first insert since it was caught up. A fetch starts there, skipping the backlogs of other actions without the cost of an index.
+  std::map<std::string, std::int64_t> first_unfetched_;
   std::int64_t purge_cursor_ = 0;
   std::map<std::string, LedgerLine, std::less<>> deltas_;
 };

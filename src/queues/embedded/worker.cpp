@@ -14,19 +14,15 @@ using core::Reply;
 using core::Result;
 
 Worker::Worker(QueueState& state, Consumer& consumer, core::Handler& handler, unsigned shard, std::int64_t slots)
-    : state_(state), consumer_(consumer), handler_(handler), executor_(state.shards.executor(shard)), scope_(executor_, "queue consumer", state.log) {
-  for (std::int64_t i = 0; i < slots; ++i) slots_.push_back(std::make_shared<Slot>(executor_));
-}
-
-void Worker::start() {
-  for (auto& slot : slots_) scope_.spawn(run(slot));
-}
+    : state_(state), consumer_(consumer), handler_(handler), executor_(state.shards.executor(shard)), scope_(executor_, "queue consumer", state.log),
+      slots_per_action_(static_cast<std::size_t>(slots)) {}
 
 void Worker::add(std::vector<Message> messages) {
   asio::post(executor_, [this, messages = std::move(messages)]() mutable {
     const auto count = messages.size();
-    for (auto& m : messages) messages_.push_back(std::move(m));
-    wake(count);
+    auto& pool = pools_[messages.front().action];
+    for (auto& m : messages) pool.messages.push_back(std::move(m));
+    wake(pool, count);
   });
 }
 
@@ -45,15 +41,20 @@ void Worker::refuse(TransientCall call) {
   consumer_.transient_done();
 }
 
-void Worker::wake(std::size_t count) {
-  for (; count > 0 && !idle_.empty(); --count) {
-    idle_.back()->wake.cancel();
-    idle_.pop_back();
+void Worker::wake(Pool& pool, std::size_t count) {
+  for (; count > 0 && !pool.idle.empty(); --count) {
+    pool.idle.back()->wake.cancel();
+    pool.idle.pop_back();
+  }
+  for (; count > 0 && pool.size < slots_per_action_; --count) {
+    ++pool.size;
+    scope_.spawn(run(pool, slots_.emplace_back(std::make_shared<Slot>(executor_))));
   }
 }
 
 void Worker::drop_queued() {
-  for (auto& m : std::exchange(messages_, {})) consumer_.released(std::move(m));
+  for (auto& [action, pool] : pools_)
+    for (auto& m : std::exchange(pool.messages, {})) consumer_.released(std::move(m));
 }
 
 void Worker::cancel_running() {
@@ -65,20 +66,20 @@ void Worker::cancel_running() {
 asio::awaitable<void> Worker::end() {
   drop_queued();
   ending_ = true;
-  wake(slots_.size());
+  for (auto& [action, pool] : pools_) wake(pool, pool.idle.size());
   co_await scope_.join();
 }
 
-asio::awaitable<void> Worker::run(std::shared_ptr<Slot> slot) {
+asio::awaitable<void> Worker::run(Pool& pool, std::shared_ptr<Slot> slot) {
   for (;;) {
-    if (!messages_.empty()) {
-      auto message = std::move(messages_.front());
-      messages_.pop_front();
+    if (!pool.messages.empty()) {
+      auto message = std::move(pool.messages.front());
+      pool.messages.pop_front();
       co_await handle(slot, std::move(message));
     } else if (ending_) {
       break;
     } else {
-      idle_.push_back(slot.get());
+      pool.idle.push_back(slot.get());
       slot->wake.expires_at(asio::steady_timer::time_point::max());
       boost::system::error_code woken;
       co_await slot->wake.async_wait(asio::redirect_error(asio::use_awaitable, woken));

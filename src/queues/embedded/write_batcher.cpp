@@ -16,7 +16,7 @@ constexpr std::size_t kMaxBatch = 2048;  ///< bounds how long one transaction ho
 WriteBatcher::WriteBatcher(drivers::sqlite::Database& database, QueueTable& table, asio::any_io_executor executor, runtime::LogSink& log)
     : database_(database), table_(table), executor_(executor), scope_(executor, "queue writes", log), lanes_{Lane(executor), Lane(executor)} {}
 
-void WriteBatcher::start(std::function<void()> on_work) {
+void WriteBatcher::start(std::function<void(const WokenActions&)> on_work) {
   on_work_ = std::move(on_work);
   for (auto& lane : lanes_) scope_.spawn(run(lane));
 }
@@ -83,7 +83,9 @@ asio::awaitable<void> WriteBatcher::run(Lane& lane) {
 
 /// Each executor gets one post for all its answers.
 void WriteBatcher::answer(Ops ops, const core::Error* failure) {
-  const bool work = !failure && std::any_of(ops.begin(), ops.end(), [](auto& op) { return op->brings_work(); });
+  WokenActions woken;
+  for (auto& op : ops)
+    if (!failure && op->brings_work() && !woken.contains(op->action())) woken.emplace(op->action());
   std::vector<std::pair<asio::any_io_executor, Ops>> groups;
   for (auto& op : ops) {
     auto executor = op->executor();
@@ -96,7 +98,7 @@ void WriteBatcher::answer(Ops ops, const core::Error* failure) {
       for (auto& op : mine) op->answer(failure ? &*failure : nullptr);
     });
   }
-  if (work) on_work_();
+  if (!woken.empty()) on_work_(woken);
 }
 
 asio::awaitable<void> WriteBatcher::stop() {

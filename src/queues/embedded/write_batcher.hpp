@@ -6,12 +6,16 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include "drivers/sqlite/database.hpp"
 #include "queues/embedded/queue_table.hpp"
 #include "runtime/async/task_scope.hpp"
 
 namespace flexi::queues::embedded {
+
+/// WriteOp::action() of the changes of one commit that bring work.
+using WokenActions = std::set<std::string, std::less<>>;
 
 /// One change to the queue's tables.
 class WriteOp {
@@ -25,6 +29,8 @@ class WriteOp {
   virtual void answer(const core::Error* failure) = 0;
   /// Whether the consumer has something new to fetch.
   virtual bool brings_work() const { return false; }
+  /// The action of that work; empty: any action.
+  virtual std::string_view action() const { return {}; }
 };
 
 /// Carries out changes in order of arrival, in as few jobs of the database as possible: while one batch commits, the
@@ -35,7 +41,7 @@ class WriteBatcher {
   WriteBatcher(drivers::sqlite::Database& database, QueueTable& table, boost::asio::any_io_executor executor, runtime::LogSink& log);
 
   /// @param on_work called on `executor` after a commit that brings work
-  void start(std::function<void()> on_work);
+  void start(std::function<void(const WokenActions&)> on_work);
   void submit(std::unique_ptr<WriteOp> op);
   std::size_t waiting() const;
   /// Carries out what was submitted, then ends.
@@ -63,7 +69,7 @@ class WriteBatcher {
   QueueTable& table_;
   boost::asio::any_io_executor executor_;
   runtime::TaskScope scope_;
-  std::function<void()> on_work_;
+  std::function<void(const WokenActions&)> on_work_;
   Lane lanes_[2];  ///< two: the writer finds the next batch waiting when a commit ends
   mutable std::mutex mutex_;
   std::deque<std::unique_ptr<WriteOp>> waiting_;

@@ -27,9 +27,11 @@ core::awaitable<Result<Reply>> AmqpClient::handle(core::Request request, core::C
   if (!message) co_return message.error();
   Publication publication;
   publication.work = shared_->topology.of_action(request.action);
-  if (!publication.work) co_return core::unimplemented("no queue for action " + request.action + " is configured");
+  // A spooled or delayed message of a removed destination joins the backlog in that destination's queue.
+  const bool removed_destination = !stored && request.action.find('@') != std::string::npos;
+  if (!publication.work && !removed_destination) co_return core::unimplemented("no queue for action " + request.action + " is configured");
   publication.exchange = shared_->topology.logs_exchange();
-  publication.routing_key = publication.work->key;
+  publication.routing_key = publication.work ? publication.work->key : "action." + request.action;
   publication.message = std::move(message).value();
   publication.deadline = context.limited_to(shared_->options.max_wait).deadline;
   try {

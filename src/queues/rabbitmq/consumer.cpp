@@ -5,6 +5,8 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/redirect_error.hpp>
 
+#include "queues/rabbitmq/sequencer.hpp"
+
 namespace flexi::queues::rabbitmq {
 
 namespace asio = boost::asio;
@@ -27,6 +29,8 @@ Consumer::Consumer(runtime::Shards& shards, std::unique_ptr<Shared> shared, core
       drained_(shards.executor(0)), publisher_(shards.executor(0), *shared_, name + " aside"), rescue_(shards.executor(0), *shared_),
       recovering_(shards.executor(0), *shared_, name, *this) {
   for (auto* work : works) lanes_.push_back(std::make_unique<Lane>(*this, *work, lanes_.size()));
+  for (auto& lane : lanes_)
+    if (lane->work.order != Order::none) lane->sequencer = sequencers_.emplace_back(std::make_unique<Sequencer>(*this, handler, lane->work)).get();
   const auto concurrency = static_cast<std::size_t>(shared_->options.concurrency);
   const auto count = std::min<std::size_t>(shards.size(), concurrency);
   for (std::size_t i = 0; i < count; ++i) {
@@ -56,6 +60,12 @@ core::awaitable<Result<void>> Consumer::consume(Connection& connection, const Pr
   for (auto& lane : lanes_) {
     if (problems.contains(lane->work.queue)) refused_.erase(lane->work.queue);  // that says it already
     if (problems.contains(lane->work.queue) || lane->state != Lane::State::off || stopping_) continue;
+    // In a long outage, RabbitMQ's consumer_timeout would return the held messages again and again, up to the delivery limit.
+    if (lane->sequencer && lane->sequencer->stalled() && (lane->work.order == Order::total || lane->returning)) {
+      refused_.erase(lane->work.queue);
+      lane->suspended = true;
+      continue;
+    }
     FLEXI_CO_TRY(co_await consume(connection, *lane));
   }
   co_return core::ok();
@@ -80,6 +90,11 @@ core::awaitable<Result<void>> Consumer::consume(Connection& connection, Lane& la
   co_return core::ok();
 }
 
+void Consumer::resume_suspended(const WorkQueue& work) {
+  for (auto& lane : lanes_)
+    if (&lane->work == &work && std::exchange(lane->suspended, false)) subscribe_again(*lane, "it is resubscribed after its destination's outage");
+}
+
 void Consumer::on_up() { consuming_ = !stopping_; }
 
 void Consumer::on_down(const core::Error&, bool) {
@@ -100,6 +115,7 @@ void Consumer::lose(Lane& lane) {
   if (std::exchange(lane.state, Lane::State::off) == Lane::State::on && lane.returning) rescue_.lost(lane.work);
   lane.acks.clear();
   lane.runs.lose();
+  if (lane.sequencer) lane.sequencer->dispatch();
   if (hard_) return;
   for (auto& workers : workers_) asio::post(workers->executor(), [w = workers.get(), work = &lane.work] { w->drop_queued(work); });
 }
@@ -134,6 +150,7 @@ void Consumer::take(Lane& lane, Delivery delivery) {
   taken.secret = taken.work->transient;
   auto& message = taken.message;
   if (hard_) return leave(taken);  // before that it is worked off: RabbitMQ gives it to nobody else while it is ours
+  if (stopping_ && lane.sequencer) return leave(taken);
   if (is_expired(message, now_micros())) {
     shared_->events.count({EventKind::expired, action, message.message_id});
     return done(taken);
@@ -143,6 +160,8 @@ void Consumer::take(Lane& lane, Delivery delivery) {
     shared_->events.count({EventKind::discarded, action, message.message_id, "nobody waits for the answer"});
     return done(taken);
   }
+  if (lane.sequencer)
+    if (auto sequence = lane.sequencer->sequence_of(message)) return lane.sequencer->add(std::move(*sequence), std::move(taken));
   batches_[next_hands_++ % batches_.size()].push_back(std::move(taken));
 }
 
@@ -157,6 +176,7 @@ void Consumer::resume(Lane& lane, Runs::Handle run, Message message) {
 }
 
 void Consumer::hand_out() {
+  for (auto& sequencer : sequencers_) sequencer->dispatch();
   for (std::size_t i = 0; i < batches_.size(); ++i)
     if (!batches_[i].empty()) workers_[i]->add(std::exchange(batches_[i], {}));
 }
@@ -272,7 +292,8 @@ core::awaitable<void> Consumer::cancel_consumers() {
   if (!connection_) co_return;
   auto* connection = connection_;
   for (auto& lane : lanes_) {
-    if (lane->state != Lane::State::on) continue;
+    // A cancel would return the deliveries in transit to the queue ahead of older ones that are still held.
+    if (lane->state != Lane::State::on || lane->sequencer) continue;
     amqp_basic_cancel_t m{bytes_of(lane->work.queue), 0};
     const auto cancelled = co_await connection->call(lane->channel, AMQP_BASIC_CANCEL_METHOD, &m);
     if (!cancelled || connection_ != connection) co_return;
@@ -293,6 +314,7 @@ core::awaitable<void> Consumer::stop(core::StopOptions options) {
     // Soft: what was taken is worked off. Hard: what has not begun stays in its queue, what runs is cancelled.
     co_await self->drained(until);
     self->hard_ = true;
+    for (auto& sequencer : self->sequencers_) sequencer->cancel_running();
     for (auto& workers : self->workers_) asio::post(workers->executor(), [w = workers.get()] { w->drop_queued(), w->cancel_running(); });
     co_await self->drained(Clock::time_point::max());
     for (auto& workers : self->workers_) co_await asio::co_spawn(workers->executor(), workers->join(), asio::use_awaitable);

@@ -34,6 +34,7 @@ void count_attempts(Taken& taken);
 /// Makes a job of a message.
 using ReadJob = std::function<core::Result<Job>(const WorkQueue& work, Message& message)>;
 
+class Sequencer;
 class Workers;
 
 /// Consumes queues and gives each message to the handler, at most `concurrency` of a queue at a time. A message is
@@ -64,6 +65,7 @@ class Consumer final : public core::Server, public RecoveryListener {
   const Shared& shared() const { return *shared_; }
 
  private:
+  friend class Sequencer;
   static constexpr std::uint16_t kFirstChannel = 2;
   /// One queue and its channel: what RabbitMQ refuses of one queue closes no other's.
   class Lane final : public ChannelUser {
@@ -80,6 +82,8 @@ class Consumer final : public core::Server, public RecoveryListener {
     const std::uint16_t channel;
     Acks acks;
     Runs runs;
+    Sequencer* sequencer = nullptr;  ///< null: the queue keeps no order
+    bool suspended = false;          ///< not resubscribed until its destination is back
     enum class State { off, asking, on } state = State::off;
     std::string trouble;  ///< why its messages can't be put aside; empty: they can
     bool returning = false;  ///< messages came again so often that RabbitMQ may soon take them for poison
@@ -96,6 +100,7 @@ class Consumer final : public core::Server, public RecoveryListener {
   void take(Lane& lane, Delivery delivery);
   void resume(Lane& lane, Runs::Handle run, Message message);
   void hand_out();
+  void resume_suspended(const WorkQueue& work);
   void lose(Lane& lane);
   void channel_closed(Lane& lane, const MethodReply& refusal);
   void subscribe_again(Lane& lane, const std::string& why);
@@ -120,6 +125,7 @@ class Consumer final : public core::Server, public RecoveryListener {
 
   std::unique_ptr<Shared> shared_;
   std::vector<std::unique_ptr<Lane>> lanes_;
+  std::vector<std::unique_ptr<Sequencer>> sequencers_;
   const ReadJob read_;
   std::vector<std::unique_ptr<Workers>> workers_;  ///< one for each shard
   runtime::TaskScope scope_;

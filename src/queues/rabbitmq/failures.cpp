@@ -4,6 +4,8 @@
 
 #include "queues/rabbitmq/consumer.hpp"
 
+#include "runtime/policies/backoff.hpp"
+
 namespace flexi::queues::rabbitmq {
 
 namespace asio = boost::asio;
@@ -58,7 +60,8 @@ Publication Consumer::aside(const Taken& taken, const core::Error& error, bool& 
 core::awaitable<void> Consumer::put_aside(Taken taken, core::Error error) {
   co_await asio::this_coro::throw_if_cancelled(false);
   const auto first = shared_->options.aside_pause;
-  for (auto wait = first; !taken.run->lost && !hard_; wait = std::min(2 * wait, kAsideGrowth * first)) {
+  const runtime::policies::Backoff backoff{first, kAsideGrowth * first};
+  for (std::int64_t failures = 1; !taken.run->lost && !hard_; ++failures) {
     bool dead = false;
     auto result = co_await publisher_.publish(aside(taken, error, dead));
     say_trouble(taken, result ? nullptr : &result.error());
@@ -71,7 +74,7 @@ core::awaitable<void> Consumer::put_aside(Taken taken, core::Error error) {
     // This one can never be published with what it would say.
     if (result.error().kind == core::ErrorKind::invalid_argument) co_return bury(taken, error);
     if (stopping_) break;
-    co_await pause(wait);
+    co_await pause(backoff.delay(failures));
   }
   if (stopping_) co_return leave(taken);
   end(taken, std::move(error));  // it comes again, and is put aside then

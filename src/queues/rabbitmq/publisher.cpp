@@ -357,7 +357,7 @@ core::awaitable<void> Publisher::tick() {
       fail_queued(unavailable_now());
     }
     if (state_ == State::up && !blocked_) trouble_since_ = {};
-    for (auto* entries : {&queue_, &window_})
+    for (auto* entries : {&window_, &queue_})
       for (auto& entry : *entries) {
         if (entry->answered) continue;
         if (entry->publication.deadline <= now) answer(*entry, runtime::cancelled_error(entry->sent ? Sent::maybe : Sent::no));

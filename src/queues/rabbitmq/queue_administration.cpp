@@ -39,7 +39,10 @@ core::Error no_such_letter(const Looker& looker, const Shared& shared) {
                            " dead letters, and it is not among the oldest: raise amqp.browse_messages (or browse_bytes), or replay or discard all");
 }
 
-bool means(const core::DeadLetterKey& key, const DeadLetter& letter) { return letter.id == key.id && (key.action.empty() || letter.action == key.action); }
+/// An action's name also selects the labels of its destinations.
+bool selects(std::string_view wanted, std::string_view label) { return wanted.empty() || wanted == label || wanted == label.substr(0, label.find('@')); }
+
+bool means(const core::DeadLetterKey& key, const DeadLetter& letter) { return letter.id == key.id && selects(key.action, letter.action); }
 
 /// The newest of each action and id: a process that dies before its acknowledgement leaves a letter twice. What came without an id
 /// is another letter each time.
@@ -122,7 +125,7 @@ class Sweep final : public Looker {
   Sweep(core::DeadLetterSweep w, Clock::time_point u, EventCounter& t) : what(std::move(w)), until(u), events(t) {}
   bool wants_all() const override { return false; }
   core::awaitable<Result<void>> look(const WorkQueue& work, Letters& letters) override {
-    if (!what.action.empty() && !work.action.empty() && what.action != work.action) co_return core::ok();
+    if (!work.action.empty() && !selects(what.action, work.action)) co_return core::ok();
     // What is here now: what dies again meanwhile comes behind it.
     FLEXI_CO_TRY(auto left, co_await letters.count(work));
     while (left > 0 && Clock::now() < until) {
@@ -146,7 +149,7 @@ class Sweep final : public Looker {
  private:
   bool is_replay() const { return what.fate == core::DeadLetterSweep::Fate::replay; }
   bool means(const DeadLetter& letter, const Message& message) const {
-    return letter.dead_at <= what.before && (what.action.empty() || letter.action == what.action) && !(is_replay() && message.truncated());
+    return letter.dead_at <= what.before && selects(what.action, letter.action) && !(is_replay() && message.truncated());
   }
   core::awaitable<Result<void>> end_those_from(std::size_t begin, const WorkQueue& work, Letters& letters) {
     std::vector<std::pair<std::uint64_t, DeadLetter>> ending;
@@ -209,7 +212,7 @@ core::awaitable<Result<void>> QueueAdministration::end(core::DeadLetterKey key, 
   if (payload && static_cast<std::int64_t>(payload->size()) > shared_.options.max_body_bytes)
     co_return core::invalid_argument("the payload must be at most " + std::to_string(shared_.options.max_body_bytes) + " bytes");
   std::optional<Mended> mended;
-  if (key.action.empty() || payload) {
+  if (!shared_.topology.of_action(key.action) || payload) {
     // A look first: the letters of one queue are out of hand before those of the next are seen.
     auto meant = co_await get(key, context);
     if (!meant) co_return meant.error();

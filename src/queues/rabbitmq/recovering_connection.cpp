@@ -2,7 +2,8 @@
 #include "queues/rabbitmq/recovering_connection.hpp"
 
 #include <boost/asio/redirect_error.hpp>
-#include <cmath>
+
+#include "runtime/policies/backoff.hpp"
 
 namespace flexi::queues::rabbitmq {
 
@@ -150,10 +151,8 @@ void RecoveringConnection::report() {
 
 core::awaitable<void> RecoveringConnection::pause(unsigned failures) {
   const auto& o = shared_.options;
-  const double grown = static_cast<double>(o.reconnect_delay.count()) * std::pow(2.0, std::min(failures, 30u));
-  const double jitter = std::uniform_real_distribution<double>(0.5, 1.0)(random_);
-  const auto longest = static_cast<double>(o.max_reconnect_delay.count());
-  timer_.expires_after(std::chrono::milliseconds(static_cast<std::int64_t>(std::min(grown, longest) * jitter)));
+  const runtime::policies::Backoff backoff{.first = o.reconnect_delay, .longest = o.max_reconnect_delay, .jitter = 0.5};
+  timer_.expires_after(backoff.delay(std::int64_t{failures} + 1, std::uniform_real_distribution<double>(0, 0.5)(random_)));  // jitter only shortens it
   boost::system::error_code ignored;
   co_await timer_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
 }

@@ -5,6 +5,7 @@
 
 #include "queues/rabbitmq/codec.hpp"
 #include "queues/rabbitmq/letters.hpp"
+#include "runtime/policies/backoff.hpp"
 
 namespace flexi::queues::rabbitmq {
 
@@ -14,7 +15,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr milliseconds kFirstLook(250), kLongestPause(5'000), kVisitTime(20'000);
+constexpr runtime::policies::Backoff kRescueBackoff{milliseconds(250), milliseconds(5'000)};
+constexpr milliseconds kVisitTime(20'000);
 constexpr std::int64_t kMostTimes = 20;  ///< that one message is put back: its queue breaks for ever, or it is no chance that it does
 
 core::Timestamp wall_clock() { return std::chrono::system_clock::now(); }
@@ -95,7 +97,7 @@ void Rescue::consumed(const WorkQueue& work) {
   const auto found = breaks_.find(&work);
   if (found == breaks_.end() || stopping_) return;
   found->second.end = wall_clock();
-  wait_ = kFirstLook;
+  scans_ = 0;
   if (std::exchange(running_, true)) pause_.cancel();
   else scope_.spawn(run());
 }
@@ -105,7 +107,7 @@ core::awaitable<void> Rescue::run() {
   co_await asio::this_coro::throw_if_cancelled(false);
   const auto late = 3 * shared_.options.heartbeat + std::chrono::seconds(2);
   while (!stopping_ && !breaks_.empty()) {
-    pause_.expires_after(std::exchange(wait_, std::min(2 * wait_, kLongestPause)));
+    pause_.expires_after(kRescueBackoff.delay(++scans_));
     boost::system::error_code moved;
     co_await pause_.async_wait(asio::redirect_error(asio::use_awaitable, moved));
     if (moved || stopping_) continue;

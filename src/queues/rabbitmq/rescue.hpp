@@ -37,7 +37,7 @@ class Rescue {
   runtime::TaskScope scope_;
   boost::asio::steady_timer pause_;
   std::map<const WorkQueue*, Break> breaks_;
-  std::chrono::milliseconds wait_{0};
+  std::int64_t scans_ = 0;
   bool running_ = false, stopping_ = false;
 };
 

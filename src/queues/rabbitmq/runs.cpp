@@ -32,6 +32,7 @@ std::optional<Runs::Handle> Runs::again(Identity identity, std::uint64_t tag) {
 void Runs::end(Handle run, std::optional<core::Error> failure) {
   if (!run->lost && !run->identity.certain) return void(open_.erase(run));  // its delivery may have been acknowledged
   run->ended = true;
+  if (run->lost) run->lost_at = std::chrono::steady_clock::now();  // it may have outlasted a long outage
   run->failure = std::move(failure);
   auto& runs = run->lost ? ended_ : acknowledged_;
   runs.splice(runs.end(), open_, run);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "queues/rabbitmq/topology.hpp"
 
+#include <algorithm>
+
 #include "core/request.hpp"
 
 namespace flexi::queues::rabbitmq {
@@ -35,6 +37,7 @@ Topology::Topology(const AmqpOptions& options)
     WorkQueue work{std::move(action), prefix_ + "flexi." + name, std::move(key), prefix_ + "flexi." + name + ".dlq", {}};
     work.delays = options.delays_of(work.action);
     for (auto delay : work.delays) work.retry.push_back(work.queue + ".retry." + std::to_string(delay.count()) + "ms");
+    if (work.action.find('@') != std::string::npos) work.order = std::ranges::count(options.ordered, work.action) > 0 ? Order::total : Order::per_key;
     works_.push_back(std::move(work));
   };
   add(std::string(core::actions::kLog), "log", "log.INFO");

@@ -9,6 +9,9 @@
 
 namespace flexi::queues::rabbitmq {
 
+/// Which messages of a queue keep their order.
+enum class Order { none, per_key, total };
+
 /// One queue that is worked on, with what belongs to it.
 struct WorkQueue {
   std::string action;             ///< empty: flexi.requests, whose messages name their action themselves
@@ -18,6 +21,7 @@ struct WorkQueue {
   std::vector<std::string> retry; ///< its retry queues, shortest delay first
   bool transient = false;         ///< its messages are
   std::vector<std::chrono::milliseconds> delays{};  ///< of its retry queues
+  Order order = Order::none;
 };
 
 /// What stands in the way of an exchange or queue, by its name.

@@ -8,6 +8,7 @@
 #include "core/timestamp.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "queues/driver_names.hpp"
+#include "runtime/policies/backoff.hpp"
 
 namespace flexi::queues::spool {
 
@@ -183,8 +184,7 @@ core::awaitable<void> Drain::settle(Lane& lane, const std::vector<Spooled>& batc
 }
 
 std::chrono::milliseconds Drain::back_off(std::int64_t failures, const Error& error) {
-  const auto doubled = options_.retry_delay * (std::int64_t{1} << std::min<std::int64_t>(failures - 1, 16));
-  auto delay = std::min(doubled, options_.max_retry_delay);
+  auto delay = runtime::policies::Backoff{options_.retry_delay, options_.max_retry_delay}.delay(failures);
   if (error.retry_after) delay = std::max(delay, std::min(*error.retry_after, options_.max_retry_delay));
   return std::chrono::milliseconds(static_cast<std::int64_t>(static_cast<double>(delay.count()) * std::uniform_real_distribution<double>(0.8, 1.2)(random_)));
 }

@@ -63,6 +63,7 @@ const char* assign(std::string_view text, Kibibytes& value) {
   return size ? (value.count = *size / 1024, nullptr) : "must be a number of KiB, or a size such as 64MiB";
 }
 const char* assign(std::string_view text, std::vector<std::string>& value) { return value = parse_list(text), nullptr; }
+const char* assign(std::string_view text, std::vector<NamedAddress>& value) { return value = unnamed_addresses(parse_list(text)), nullptr; }
 
 /// The same from a TOML node.
 const char* assign(const toml::node& node, std::string& value) {
@@ -103,6 +104,28 @@ const char* assign(const toml::node& node, std::vector<std::string>& value) {
   value = std::move(items);
   return nullptr;
 }
+const char* assign(const toml::node& node, std::vector<NamedAddress>& value) {
+  const char* wrong = "must be a list of strings or tables, e.g. [\"file:a.jsonl\", { name = \"b\", url = \"file:b.jsonl\" }]";
+  auto* array = node.as_array();
+  if (!array) return wrong;
+  std::vector<NamedAddress> entries;
+  for (auto& item : *array) {
+    auto& entry = entries.emplace_back();
+    auto* table = item.as_table();
+    if (!table) {
+      if (assign(item, entry.url)) return wrong;
+      continue;
+    }
+    for (auto& [key, given] : *table) {
+      auto* field = key == "url" ? &entry.url : key == "name" ? &entry.name : key == "renamed_from" ? &entry.renamed_from : nullptr;
+      if (!field) return "has an entry with an unknown key: the keys are name, url and renamed_from";
+      if (assign(given, *field)) return "has an entry whose name, url or renamed_from is not a string in quotes";
+    }
+    if (entry.url.empty()) return "has an entry without url";
+  }
+  value = std::move(entries);
+  return nullptr;
+}
 
 /// Compose and .env files leave what is not set empty.
 bool is_empty(std::string_view text) { return text.empty(); }
@@ -127,7 +150,7 @@ bool is_hidden(const std::string& value) { return value == kHidden; }
 bool is_hidden(const auto&) { return false; }
 
 template <class Value>
-constexpr bool kIsText = std::is_same_v<Value, std::string> || std::is_same_v<Value, std::vector<std::string>>;
+constexpr bool kIsText = std::is_same_v<Value, std::string> || std::is_same_v<Value, std::vector<std::string>> || std::is_same_v<Value, std::vector<NamedAddress>>;
 
 std::string unknown(const std::string& name, const std::set<std::string>& known) {
   const auto* nearest = nearest_name(name, known);
@@ -294,6 +317,12 @@ class Reader final : public EachField<Reader> {
 };
 
 }  // namespace
+
+std::vector<NamedAddress> unnamed_addresses(const std::vector<std::string>& urls) {
+  std::vector<NamedAddress> entries;
+  for (auto& url : urls) entries.push_back({.url = url});
+  return entries;
+}
 
 void append_problems(Problems& all, std::string_view group, const Problems& problems) {
   for (auto& problem : problems) all.push_back({std::string(group) + "." + problem.path, problem.message});

@@ -13,6 +13,7 @@ bool fits(const std::string& value, const OptionVisitor::Extra& extra) {
   return std::find(words.begin(), words.end(), value) != words.end();
 }
 bool fits(const std::vector<std::string>&, const OptionVisitor::Extra&) { return true; }
+bool fits(const std::vector<NamedAddress>&, const OptionVisitor::Extra&) { return true; }
 bool fits(std::chrono::milliseconds value, const OptionVisitor::Extra& extra);
 /// A number that is none, as text may say, is in no bounds.
 bool fits(auto value, const OptionVisitor::Extra& extra) {

@@ -48,6 +48,11 @@ inline std::string text_of(double value) {
 }
 inline std::string text_of(std::chrono::milliseconds value) { return to_text(value); }
 inline std::string text_of(const std::vector<std::string>& value) { return join(value, ","); }
+inline std::string text_of(const std::vector<NamedAddress>& value) {
+  std::vector<std::string> entries;
+  for (auto& entry : value) entries.push_back(entry.is_plain() ? entry.url : "{" + entry.name + "," + entry.url + "," + entry.renamed_from + "}");
+  return text_of(entries);
+}
 
 /// The same as people write it: a size with its unit.
 inline std::string readable(std::string_view, const auto& value) { return text_of(value); }
@@ -88,6 +93,7 @@ class EachField : public OptionVisitor {
   void field(std::string_view key, double& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
   void field(std::string_view key, std::chrono::milliseconds& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
   void field(std::string_view key, std::vector<std::string>& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
+  void field(std::string_view key, std::vector<NamedAddress>& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
   void begin_group(std::string_view key, std::string_view doc) override {
     groups_.emplace_back(key);
     static_cast<Derived*>(this)->group_begins(join(groups_, "."), doc);

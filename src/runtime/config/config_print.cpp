@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/config_fields.hpp"
 
@@ -20,13 +21,30 @@ std::string toml_text(const std::string& value) {
   }
   return text + '"';
 }
-std::string toml_text(const std::vector<std::string>& value) {
+std::string toml_text(const NamedAddress& entry) {
+  if (entry.is_plain()) return toml_text(entry.url);
+  return "{ " + (entry.name.empty() ? "" : "name = " + toml_text(entry.name) + ", ") + "url = " + toml_text(entry.url) +
+         (entry.renamed_from.empty() ? "" : ", renamed_from = " + toml_text(entry.renamed_from)) + " }";
+}
+template <class Item>
+std::string toml_text(const std::vector<Item>& value) {
   std::vector<std::string> quoted;
   for (auto& item : value) quoted.push_back(toml_text(item));
   return "[" + join(quoted, ", ") + "]";
 }
 std::string toml_text(std::chrono::milliseconds value) { return toml_text(to_text(value)); }
 std::string toml_text(auto value) { return text_of(value); }
+
+/// The value without the secrets in its addresses.
+auto masked(const auto& value) { return value; }
+std::string masked(const std::string& value) { return value.find("://") < value.find(' ') ? mask_secrets(value) : value; }
+NamedAddress masked(const NamedAddress& entry) { return {masked(entry.url), entry.name, masked(entry.renamed_from)}; }
+template <class Item>
+std::vector<Item> masked(const std::vector<Item>& value) {
+  std::vector<Item> items;
+  for (auto& item : value) items.push_back(masked(item));
+  return items;
+}
 
 /// A TOML table's own keys stand before its inner tables, in whatever order they were described.
 class Printer final : public EachField<Printer> {
@@ -44,7 +62,8 @@ class Printer final : public EachField<Printer> {
             (extra.also_env ? std::string(", ") + extra.also_env : "") + (extra.secret ? "; a file that holds it: the same with _FILE" : "") + ")\n";
     // A comment: who reads this file must not take it for the secret.
     if (hidden) text += "# " + name + " = \"" + kHidden + "\"  (set)\n";
-    else text += name + " = " + printed(value, extra) + "\n";
+    else if (masked(value) != value) text += "# " + name + " = " + toml_text(masked(value)) + "  (set)\n";
+    else text += (extra.unset ? "# " : "") + name + " = " + printed(value, extra) + "\n";
   }
   std::string take() {
     std::string all;

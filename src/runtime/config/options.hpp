@@ -38,6 +38,15 @@ enum class Audience {
 };
 inline constexpr auto kEveryday = Audience::everyday, kInternal = Audience::internal;
 
+/// An entry of a list of addresses: a string, or `{ name = "erp", url = "…", renamed_from = "…" }`.
+struct NamedAddress {
+  std::string url;
+  std::string name{}, renamed_from{};
+  bool is_plain() const { return name.empty() && renamed_from.empty(); }
+  friend bool operator==(const NamedAddress&, const NamedAddress&) = default;
+};
+std::vector<NamedAddress> unnamed_addresses(const std::vector<std::string>& urls);
+
 /// Visits the fields of an Options struct; reading, checking and printing them, and writing the manual, are all such visits.
 /// Each Options struct describes itself once, with all that is to say of a field beside it:
 ///
@@ -67,6 +76,7 @@ class OptionVisitor {
     bool or_zero = false;          ///< 0 may stand below `least`: it turns something off
     const char* one_of = nullptr;  ///< the words that it may be, read in any case: "auto, yes, no"
     Audience audience = Audience::advanced;
+    bool unset = false;  ///< writing its value out would differ from omitting it, so it is printed as a comment
   };
 
   virtual void field(std::string_view key, std::string& value, std::string_view doc, const Extra& extra) = 0;
@@ -78,6 +88,8 @@ class OptionVisitor {
   virtual void field(std::string_view key, std::chrono::milliseconds& value, std::string_view doc, const Extra& extra) = 0;
   /// TOML array, or text separated by commas.
   virtual void field(std::string_view key, std::vector<std::string>& value, std::string_view doc, const Extra& extra) = 0;
+  /// Likewise; the array may also contain tables.
+  virtual void field(std::string_view key, std::vector<NamedAddress>& value, std::string_view doc, const Extra& extra) = 0;
   virtual void begin_group(std::string_view key, std::string_view doc) = 0;
   virtual void end_group() = 0;
 

@@ -10,6 +10,7 @@
 #include <random>
 
 #include "runtime/async/completion.hpp"
+#include "runtime/policies/backoff.hpp"
 
 namespace flexi::runtime::policies {
 
@@ -70,8 +71,7 @@ core::awaitable<core::Result<core::Reply>> Retry::attempts(core::Request request
   deposit();
   auto sent = core::Sent::no;
   bool begun = false;  // somebody may have carried it out, and did not merely decline it
-  auto limit = options_.base_delay;
-  for (std::int64_t attempt = 1;; ++attempt, limit = std::min(limit * 2, options_.max_delay)) {
+  for (std::int64_t attempt = 1;; ++attempt) {
     const bool last = attempt >= options_.attempts;
     auto result = co_await inner_.handle(last ? std::move(request) : core::Request(request), context);
     if (result) co_return result;
@@ -80,6 +80,7 @@ core::awaitable<core::Result<core::Reply>> Retry::attempts(core::Request request
     if (last || !may_repeat(result.error())) co_return result;
     if ((co_await asio::this_coro::cancellation_state).cancelled() != asio::cancellation_type::none) co_return result;  // nobody waits any more
 
+    const auto limit = Backoff{options_.base_delay, options_.max_delay}.delay(attempt);
     auto pause = milliseconds(static_cast<std::int64_t>(hooks_.random() * static_cast<double>(limit.count())));
     if (auto& asked = result.error().retry_after) {
       if (*asked > options_.max_delay) co_return result;

@@ -168,9 +168,11 @@ simdjson::error_code parse_any(simdjson::dom::parser& parser, std::string_view t
 bool is_utf8(std::string_view text) { return simdjson::validate_utf8(text); }
 
 bool is_json(std::string_view text) {
+  constexpr std::size_t kMaxReusedBytes = 16 << 10;  // a parser keeps buffers for the largest text that it has seen
+  thread_local simdjson::dom::parser reused;
   simdjson::dom::parser parser;
   simdjson::dom::element root;
-  return parse_any(parser, text, root) == simdjson::SUCCESS;
+  return parse_any(text.size() <= kMaxReusedBytes ? reused : parser, text, root) == simdjson::SUCCESS;
 }
 
 bool replace_large_numbers(std::span<char> json) {

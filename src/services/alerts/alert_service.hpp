@@ -57,6 +57,7 @@ class AlertService final : public core::Handler {
   boost::asio::steady_timer tick_;
   AlertBoard board_;
   std::vector<std::unique_ptr<Postbox>> postboxes_;
+  core::Timestamp newest_loss_{};
   core::Timestamp seen_;  ///< letters that died until then have been looked at
   bool stopping_ = false;
 };

@@ -36,6 +36,26 @@ TEST(Conditions, AreReadOfTheSystem) {
             (std::vector<Condition>{{"the queue full", "the queue is 90 % full"}}));
 }
 
+TEST(FlowConditions, EachActionHasItsOwnQuota) {
+  const auto* system = R"({"queue":{"depth":150,"fill":0},"quotas":[
+    {"action":"a","messages":50,"max_messages":100,"full":false},{"action":"b","messages":100,"max_messages":100,"full":true}]})";
+  EXPECT_EQ(conditions_of(system, {.max_messages = 100, .max_bytes = 100}, {}),
+            (std::vector<Condition>{{"quota: b", "the quota of b is 100 % full"},
+                                    {"quota full: b", "the quota of b is full: its sources are paused and its callers are refused"}}));
+}
+
+TEST(FlowConditions, EqualNamesInTwoActionsAreTwoCauses) {
+  const auto* system = R"({"destinations":[{"destination":"erp","label":"a@erp","state":"failing"},{"destination":"erp","label":"b@erp","state":"failing"}]})";
+  EXPECT_EQ(conditions_of(system, {}, {}).size(), 2u);
+}
+
+TEST(FlowConditions, ALossIsReportedOnce) {
+  const auto* system = R"({"sources":[{"label":"a@x"},{"label":"a@y","last_loss":"trimmed","last_loss_at":"2026-12-24T17:00:00Z"}]})";
+  core::Timestamp seen{};
+  EXPECT_EQ(new_losses(system, seen), (std::vector<Condition>{{"lost: a@y", "messages of a@y were lost before they could be read: trimmed"}}));
+  EXPECT_TRUE(new_losses(system, seen).empty());
+}
+
 TEST(AlertBoard, TellsACauseOnceAndWhenItIsOver) {
   AlertBoard board(60s);
   const core::Timestamp start{};

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "core/timestamp.hpp"
 #include "runtime/config/units.hpp"
 
 namespace flexi::services::alerts {
@@ -22,6 +23,14 @@ std::string text_of(const dom::object& object, const char* name) {
 std::int64_t number_of(const dom::object& object, const char* name) {
   std::int64_t number = 0;
   return object[name].get(number) ? 0 : number;
+}
+
+std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
+  std::vector<dom::object> rows;
+  if (dom::array array; !system[name].get(array))
+    for (dom::element element : array)
+      if (dom::object row; !element.get(row)) rows.push_back(row);
+  return rows;
 }
 
 void add_parts(const dom::object& system, std::vector<Condition>& all) {
@@ -57,7 +66,9 @@ void add_ends(const dom::object& system, const std::string& kind, const std::str
     const auto name = text_of(end, kind.c_str());
     const auto is_told = [&name](const Condition& condition) { return name.starts_with(condition.cause); };  // its server can't be reached
     if (std::any_of(all.begin(), all.end(), is_told)) continue;
-    all.push_back({name, "messages of " + text_of(end, "action") + what + name + ": " + text_of(end, "because")});
+    // Unlike an address, a name is unique only within its action.
+    const bool is_named = name.find(':') == name.npos && !text_of(end, "label").empty();
+    all.push_back({is_named ? text_of(end, "label") : name, "messages of " + text_of(end, "action") + what + name + ": " + text_of(end, "because")});
   }
 }
 
@@ -81,6 +92,7 @@ void add_queue(const dom::object& system, const AlertOptions& options, bool all_
 double fill_of_queue(const dom::object& system, const Fill& fill) {
   dom::object queue;
   if (fill.max_messages == 0 || fill.max_bytes == 0 || system["queue"].get(queue)) return 0;
+  if (double fullest_action = 0; !queue["fill"].get(fullest_action)) return fullest_action;
   const auto messages = static_cast<double>(number_of(queue, "depth") + number_of(queue, "dead_letters"));
   return std::max(messages / static_cast<double>(fill.max_messages), static_cast<double>(number_of(queue, "bytes")) / static_cast<double>(fill.max_bytes));
 }
@@ -88,6 +100,31 @@ double fill_of_queue(const dom::object& system, const Fill& fill) {
 void add_fill(const char* what, double part, std::int64_t percent, std::vector<Condition>& all) {
   if (part * 100 >= static_cast<double>(percent))
     all.push_back({std::string(what) + " full", std::string(what) + " is " + std::to_string(static_cast<int>(part * 100)) + " % full"});
+}
+
+/// Parked backlogs and waiting sources, which stay as they are until an operator decides.
+void add_open_decisions(const dom::object& system, std::vector<Condition>& all) {
+  for (auto& row : rows_of(system, "destinations")) {
+    const auto messages = number_of(row, "pending") + number_of(row, "delayed");
+    if (text_of(row, "state") != "parked" || messages == 0) continue;
+    const auto label = text_of(row, "label");
+    all.push_back({"parked: " + label, "the backlog of " + label + " (" + std::to_string(messages) + ") is parked because " + text_of(row, "because")});
+  }
+  for (auto& row : rows_of(system, "sources"))
+    if (const auto label = text_of(row, "label"); text_of(row, "state") == "waiting")
+      all.push_back({"source waiting: " + label, "the source " + label + " is waiting: " + text_of(row, "because")});
+}
+
+/// A full quota is a cause of its own, so that it is reported even after the warning that preceded it.
+void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::vector<Condition>& all) {
+  for (auto& row : rows_of(system, "quotas")) {
+    const auto percent_of = [&row](const char* used, const char* limit) { return number_of(row, used) * 100 / std::max<std::int64_t>(number_of(row, limit), 1); };
+    const auto percent = std::max(percent_of("messages", "max_messages"), percent_of("bytes", "max_bytes"));
+    const auto action = text_of(row, "action");
+    if (percent >= threshold_percent) all.push_back({"quota: " + action, "the quota of " + action + " is " + std::to_string(percent) + " % full"});
+    if (bool full = false; !row["full"].get(full) && full)
+      all.push_back({"quota full: " + action, "the quota of " + action + " is full: its sources are paused and its callers are refused"});
+  }
 }
 
 }  // namespace
@@ -103,11 +140,29 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
     add_ends(root, "source", " can't be read from ", all);
     add_ends(root, "destination", " can't be delivered to ", all);
     add_queue(root, options, all.empty(), all);
+    add_open_decisions(root, all);
+    add_quotas(root, options.queue_percent, all);
     queue = fill_of_queue(root, fill);
   }
   add_fill("the queue", queue, options.queue_percent, all);
   add_fill("the disk", fill.disk, options.disk_percent, all);
   return all;
+}
+
+std::vector<Condition> new_losses(std::string_view system, core::Timestamp& seen) {
+  std::vector<Condition> losses;
+  dom::parser parser;
+  dom::object root;
+  if (parser.parse(system.data(), system.size()).get(root)) return losses;
+  const auto since = seen;
+  for (auto& row : rows_of(root, "sources")) {
+    const auto at = core::parse_rfc3339(text_of(row, "last_loss_at"));
+    if (!at || at.value() <= since) continue;
+    seen = std::max(seen, at.value());
+    const auto label = text_of(row, "label");
+    losses.push_back({"lost: " + label, "messages of " + label + " were lost before they could be read: " + text_of(row, "last_loss")});
+  }
+  return losses;
 }
 
 Condition kind_of(const core::DeadLetter& letter) {

@@ -27,6 +27,10 @@ struct Fill {
 /// @param system the answer of system.get
 std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, const AlertOptions& options);
 
+/// Records that a source's server removed before they were read.
+/// @param seen the time of the newest loss reported so far; it is advanced
+std::vector<Condition> new_losses(std::string_view system, core::Timestamp& seen);
+
 /// What kind of failure a dead letter has: its action and reason without what differs from one to the next.
 Condition kind_of(const core::DeadLetter& letter);
 

@@ -2,6 +2,7 @@
 #include "services/broker/custom_action_options.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "runtime/net/address.hpp"
 
@@ -19,12 +20,46 @@ constexpr std::string_view kKey = "amqp:action.";
 constexpr std::string_view kTaken[] = {"hit", "action", "via", "ack", "id"};
 
 /// A name that is in JSON, in a URL, in a metric's label and in a queue's name without being quoted anywhere.
-std::string wrong_name(std::string_view name) {
-  if (core::find_action(name) || std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken)) return "is taken: an action of your own needs another name";
+std::string wrong_spelling(std::string_view name) {
   const bool letters = std::all_of(name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_'; });
   if (!letters || name.empty() || !std::isalpha(static_cast<unsigned char>(name.front())) || name.size() > kMaxNameBytes)
     return "must begin with a letter and hold at most " + std::to_string(kMaxNameBytes) + " letters, digits, - and _";
   return {};
+}
+
+std::string wrong_name(std::string_view name) {
+  if (core::find_action(name) || std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken)) return "is taken: an action of your own needs another name";
+  return wrong_spelling(name);
+}
+
+void check_entry_names(Problems& problems, const std::string& path, const std::vector<runtime::NamedAddress>& entries) {
+  std::set<std::string> claimed;
+  for (auto& entry : entries) {
+    if (entry.name.empty()) continue;
+    if (auto wrong = wrong_spelling(entry.name); !wrong.empty()) problems.push_back({path, "the name \"" + entry.name + "\" " + wrong});
+    if (!claimed.insert(entry.name).second) problems.push_back({path, "has two entries named \"" + entry.name + "\": names must be unique"});
+  }
+  for (auto& entry : entries)
+    if (!entry.renamed_from.empty() && !claimed.insert(entry.renamed_from).second)
+      problems.push_back({path, "has a renamed_from that is also an entry's name or another renamed_from: stored state can have only one owner"});
+}
+
+void check_renames(Problems& problems, const CustomActions& actions) {
+  std::set<std::string> claimed;
+  for (auto& [name, action] : actions) {
+    const auto& former = action.renamed_from;
+    if (former.empty()) continue;
+    const auto path = name + ".renamed_from";
+    if (auto wrong = wrong_name(former); !wrong.empty()) problems.push_back({path, wrong});
+    else if (actions.contains(former)) problems.push_back({path, "names the action " + former + ", which is still configured: remove one of the two"});
+    else if (!claimed.insert(former).second) problems.push_back({path, "names " + former + ", as another action does: only one can take over its state"});
+  }
+}
+
+void check_journal(Problems& problems, const std::string& name, CustomActionOptions action) {
+  runtime::append_problems(problems, name, runtime::check_described([&action](runtime::OptionVisitor& v) { action.describe_journal(v); }));
+  check_entry_names(problems, name + ".from", action.from);
+  check_entry_names(problems, name + ".to", action.to);
 }
 
 bool contains(const std::vector<Via>& vias, Via via) { return std::find(vias.begin(), vias.end(), via) != vias.end(); }
@@ -61,7 +96,7 @@ void check_targets(Problems& problems, const std::string& name, const CustomActi
 
 void check_webhooks(Problems& problems, const std::string& name, CustomActionOptions action) {
   runtime::append_problems(problems, name, runtime::check_described([&action](runtime::OptionVisitor& v) { action.describe_webhooks(v); }));
-  const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& url) { return url.starts_with("http"); });
+  const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& entry) { return entry.url.starts_with("http"); });
   if (!to_web && !action.secret_file.empty()) problems.push_back({name + ".secret_file", "signs what goes to https:// or http://, and `to` has none"});
   if (!to_web && action.public_only) problems.push_back({name + ".public_only", "is of https:// and http://, and `to` has none"});
   const bool is_signed = !action.hook.empty() && action.hook != "open";
@@ -103,14 +138,24 @@ Problems ActionRetryOptions::validate() const {
 void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("url", url, "Its service: http://host:port/path, grpc://host:port, rpc://host:port or gorpc://host:port, one of each transport; over TLS https://, grpcs://, rpcs:// or gorpcs://; or "
           "amqp:action.NAME for a consumer of your own", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("to", to, "Its destinations, in place of url: every one of them gets each message, with attempts and dead letters of its own (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("from", from, "Sources of its messages, beside those who call the broker, e.g. nats://host:4222/orders (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("to", to, "Its destinations, in place of url: every one of them gets each message, with attempts and dead letters of its own. An entry is an address or { name, url, renamed_from } (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("from", from, "Sources of its messages, beside those who call the broker, e.g. nats://host:4222/orders. Entries as in to (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("when", when, "Which messages are delivered, as an SQL expression: payload ->> '$.total' > 100; the others are answered, and counted as filtered (docs/endpoints.md)");
   v.field("shape", shape, "What is delivered of a message, as an SQL expression: json_object('id', payload -> '$.order.id')");
-  v.field("protected", is_protected, "Only callers with the token of a login, or the administrator's, may use it", {.audience = runtime::kEveryday});
+  v.field("protected", is_protected, "Only callers with the token of a login, or the administrator's, may use it. If omitted for an action with a signed hook, this applies to callers on other machines",
+          {.audience = runtime::kEveryday, .unset = guards_signed_hook()});
+  describe_journal(v);
   v.group("retry", "When its messages are tried again from the queue", retry);
   route.describe(v);
   describe_webhooks(v);
+}
+
+void CustomActionOptions::describe_journal(runtime::OptionVisitor& v) {
+  v.field("renamed_from", renamed_from, "The action's former name, whose backlogs and source positions it takes over");
+  v.field("retention", retention, "How long delivered messages stay in the journal; 0: they are not kept. Undelivered messages are never removed",
+          {.least_bare = runtime::kRemovesByAge, .least = 0});
+  v.field("retention_max_bytes", retention_max_bytes, "Size of delivered messages beyond which the oldest are removed from the journal",
+          {.least_bare = runtime::kRemovesBySize, .least = 0});
 }
 
 void CustomActionOptions::describe_webhooks(runtime::OptionVisitor& v) {
@@ -137,9 +182,11 @@ Problems validate(const CustomActions& actions) {
     if (auto wrong = wrong_name(name); !wrong.empty()) problems.push_back({name, wrong});
     check_targets(problems, name, action);
     check_webhooks(problems, name, action);
+    check_journal(problems, name, action);
     runtime::append_problems(problems, name, action.route.validate());
     runtime::append_problems(problems, name + ".retry", action.retry.validate());
   }
+  check_renames(problems, actions);
   return problems;
 }
 

@@ -30,7 +30,7 @@ struct ActionRetryOptions {
 /// `[actions.<name>]`: one action of the user's own.
 struct CustomActionOptions {
   std::vector<std::string> url{};         ///< alternatives for one service
-  std::vector<std::string> to{}, from{};  ///< every destination of its messages, and the sources that they come from beside callers
+  std::vector<runtime::NamedAddress> to{}, from{};  ///< every destination of its messages, and the sources that they come from beside callers
   std::string when{}, shape{};            ///< SQL expressions over a message: whether it is wanted, and what is made of it
   bool is_protected = false;
   ActionRetryOptions retry{};
@@ -38,9 +38,16 @@ struct CustomActionOptions {
   std::string secret_file{};  ///< signs what goes to a web address of `to`
   bool public_only = false;   ///< of these addresses: only those that the whole internet could reach
   std::string hook{}, hook_secret_file{};  ///< who may send to /hooks/<action>; empty: nobody
+  std::string renamed_from{};              ///< its former name, whose stored state it takes over
+  std::chrono::milliseconds retention = std::chrono::days(7);  ///< of delivered messages; 0: they are not kept
+  std::int64_t retention_max_bytes = 1 << 30;
+  bool protected_is_set = false;  ///< `protected` was given, whether true or false
 
   void describe(runtime::OptionVisitor& v);
   void describe_webhooks(runtime::OptionVisitor& v);  ///< the last of these
+  void describe_journal(runtime::OptionVisitor& v);
+  /// Whether callers on other machines need a token, because they could otherwise bypass the signature check of `hook`.
+  bool guards_signed_hook() const { return !hook.empty() && hook != "open" && !protected_is_set; }
   /// The targets of a validated action.
   std::vector<ActionTarget> targets() const;
   /// Whether a consumer of the user's own takes its messages from the queue.

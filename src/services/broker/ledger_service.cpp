@@ -30,7 +30,7 @@ struct Column {
 };
 constexpr Column kColumns[] = {{"accepted", &LedgerLine::accepted},   {"stored", &LedgerLine::stored},       {"dead_lettered", &LedgerLine::dead_lettered},
                                {"discarded", &LedgerLine::discarded}, {"expired", &LedgerLine::expired},     {"in_flight", &LedgerLine::in_flight},
-                               {"duplicates", &LedgerLine::duplicates}, {"redelivered", &LedgerLine::redelivered}};
+                               {"duplicates", &LedgerLine::duplicates}, {"redelivered", &LedgerLine::redelivered}, {"filtered", &LedgerLine::filtered}};
 
 void write_columns(runtime::JsonWriter& json, const LedgerLine& line) {
   for (auto& column : kColumns) json.field(column.name, line.*column.value);
@@ -127,7 +127,7 @@ void LedgerService::show(const Reading& reading) {
   unaccounted_.set(static_cast<double>(reading.moving ? std::max<std::int64_t>(unaccounted, 0) : unaccounted));
   for (auto& [key, line] : reading.lines)
     for (auto& column : kColumns)
-      metrics_->gauge("flexiconnect_ledger_messages", "Messages by what became of them; duplicates and redelivered are counted beside", {{"action", line.action}, {"way", line.way}, {"state", column.name}})
+      metrics_->gauge("flexiconnect_ledger_messages", "Messages by what became of them; duplicates and redelivered are counted beside, filtered is part of stored", {{"action", line.action}, {"way", line.way}, {"state", column.name}})
           .set(static_cast<double>(line.*column.value));
 }
 

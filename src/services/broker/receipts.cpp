@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/broker/receipts.hpp"
 
+#include <algorithm>
+
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/refused_json.hpp"
@@ -125,7 +127,8 @@ core::awaitable<void> ReceiptService::ask_all(core::MessageId id, const std::str
       if (!action.empty() && receipt.action != action && of != action) continue;
       if (destination.empty()) {
         search.take(std::move(receipt));
-      } else {
+      } else if (std::none_of(search.deliveries.begin(), search.deliveries.end(), [&](auto& known) { return known.action == receipt.action; })) {
+        // The first source wins: the request queue still has the ids of messages that have moved to the journal.
         search.deliveries.push_back(std::move(receipt));
       }
     }

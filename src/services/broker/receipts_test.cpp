@@ -58,6 +58,12 @@ TEST_F(ReceiptServiceTest, WhoHasItSaysWhereItIs) {
                            R"("accepted_at":"2026-11-18T11:06:40.000000Z","at":"2026-11-18T11:06:41.000000Z"})");
 }
 
+TEST_F(ReceiptServiceTest, TheFirstSourceToReportADestinationWins) {
+  logger.put("x", Receipt::State::filtered, "orders@erp");
+  queue.put("x", Receipt::State::queued, "orders@erp");
+  EXPECT_THAT(state_of("x"), HasSubstr(R"("destinations":[{"destination":"erp","state":"filtered","attempts":0}])"));
+}
+
 TEST_F(ReceiptServiceTest, TheFurthestHoldsAndTheOthersCompleteIt) {
   using State = Receipt::State;
   const State order[] = {State::stored, State::queued, State::spooled, State::dead_lettered, State::expired, State::discarded, State::unknown};

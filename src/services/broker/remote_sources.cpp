@@ -125,7 +125,7 @@ core::awaitable<Result<std::vector<core::Account>>> RemoteLedger::accounts(core:
       account.lines.push_back({.action = text_of(line, "action"), .way = text_of(line, "way"), .accepted = number_of(line, "accepted"),
                                .stored = number_of(line, "stored"), .dead_lettered = number_of(line, "dead_lettered"), .discarded = number_of(line, "discarded"),
                                .expired = number_of(line, "expired"), .in_flight = number_of(line, "in_flight"), .duplicates = number_of(line, "duplicates"),
-                               .redelivered = number_of(line, "redelivered")});
+                               .redelivered = number_of(line, "redelivered"), .filtered = number_of(line, "filtered")});
     }
     all.push_back(std::move(account));
   }

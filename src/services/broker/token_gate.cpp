@@ -32,9 +32,13 @@ core::Error not_asked(core::Error error) {
 
 }  // namespace
 
+bool TokenGate::needs_token(const std::string& action, const core::CallContext& context) const {
+  return core::is_administrative(action) || is_protected_(action) || (!context.from_this_machine && is_protected_remotely_ && is_protected_remotely_(action));
+}
+
 core::awaitable<Result<core::Reply>> TokenGate::handle(core::Request request, core::CallContext context) {
   // A caller is named where the administrator's token was shown, or where this machine stands for it.
-  if (context.caller.empty() && (core::is_administrative(request.action) || is_protected_(request.action))) return admit(std::move(request), std::move(context));
+  if (context.caller.empty() && needs_token(request.action, context)) return admit(std::move(request), std::move(context));
   if (request.action == actions::kMeGet && !context.bearer.empty())
     if (auto* params = request.payload.get_if<core::Json>(); params && runtime::text_to_compare(*params) == "{}")
       request.payload.edit<core::Json>().text = token_json(context.bearer);

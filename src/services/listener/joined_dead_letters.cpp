@@ -5,6 +5,8 @@
 #include <optional>
 #include <set>
 
+#include "services/listener/merged_dead_letters.hpp"
+
 namespace flexi::services::listener {
 
 using core::DeadLetterPage;
@@ -18,6 +20,7 @@ bool ask_on(const core::Error& error) { return error.kind == core::ErrorKind::no
 }  // namespace
 
 core::awaitable<Result<DeadLetterPage>> JoinedDeadLetters::list(unsigned limit, std::string cursor, core::CallContext context) {
+  if (order_ == Order::newest_first) co_return co_await list_merged(places_, limit, std::move(cursor), std::move(context));
   // "<place>/<the place's own cursor>"
   std::size_t place = 0;
   if (!cursor.empty()) {

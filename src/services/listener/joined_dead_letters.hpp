@@ -9,11 +9,15 @@
 namespace flexi::services::listener {
 
 /// Several places that keep dead letters as one: a queue's, and those that its publisher's spool could not hand over.
-/// Lists one place after the other, so letters are newest first within each.
 /// Lifetime/threads: any thread; the places outlive it
 class JoinedDeadLetters final : public core::DeadLetters {
  public:
-  explicit JoinedDeadLetters(std::vector<std::reference_wrapper<core::DeadLetters>> places) : places_(std::move(places)) {}
+  enum class Order {
+    by_place,      ///< one place after the other, newest first within each
+    newest_first,  ///< across all places; for those that are cheap to list and fail together
+  };
+  explicit JoinedDeadLetters(std::vector<std::reference_wrapper<core::DeadLetters>> places, Order order = Order::by_place)
+      : places_(std::move(places)), order_(order) {}
   /// Where a place can't be asked, the others' letters, and `missing` says so; its error only where there is no letter to show.
   /// @return invalid_argument for a cursor that is not one
   core::awaitable<core::Result<core::DeadLetterPage>> list(unsigned limit, std::string cursor, core::CallContext context) override;
@@ -29,6 +33,7 @@ class JoinedDeadLetters final : public core::DeadLetters {
   /// In the first place that has it. A place that could not be asked outweighs one that has nothing.
   core::awaitable<core::Result<void>> end(End how, core::DeadLetterKey key, core::CallContext context);
   std::vector<std::reference_wrapper<core::DeadLetters>> places_;
+  Order order_;
 };
 
 }  // namespace flexi::services::listener

@@ -19,12 +19,14 @@ class Place final : public core::DeadLetters {
   std::vector<std::string> letters;
   std::string action = "log";
   bool down = false;
+  unsigned max_page = 500;
 
   core::awaitable<Result<core::DeadLetterPage>> list(unsigned limit, std::string cursor, core::CallContext) override {
     if (down) co_return core::unavailable("down");
     core::DeadLetterPage page;
     std::size_t at = cursor.empty() ? 0 : std::stoul(cursor);
-    for (; at < letters.size() && page.letters.size() < limit; ++at) page.letters.push_back({.id = core::MessageId::from_key(letters[at], "").value()});
+    for (; at < letters.size() && page.letters.size() < std::min(limit, max_page); ++at) page.letters.push_back({.id = core::MessageId::from_key(letters[at], "").value()});
+    for (auto& letter : page.letters) letter.dead_at -= std::chrono::seconds(letter.id.str().back());
     if (at < letters.size()) page.next = std::to_string(at);
     co_return page;
   }
@@ -84,6 +86,24 @@ TEST_F(JoinedDeadLettersTest, EveryPageSizeListsEachLetterOnce) {
     } while (!cursor.empty());
     EXPECT_EQ(seen, (std::vector<std::string>{"q0", "q1", "q2", "q3", "q4", "s0", "s1", "s2"})) << limit;
   }
+}
+
+TEST_F(JoinedDeadLettersTest, MergedPagesAreNewestFirstEvenIfAStoreShortensItsOwn) {
+  queue.letters = {"q1", "q2", "q3", "q6", "q8"}, spool.letters = {"s0", "s4", "s5", "s7"};
+  queue.max_page = 2;
+  JoinedDeadLetters merged({queue, spool}, JoinedDeadLetters::Order::newest_first);
+  for (unsigned limit = 1; limit <= 10; ++limit) {
+    std::string seen, cursor;
+    do {
+      const auto page = run(merged.list(limit, cursor, {})).value();
+      ASSERT_LE(page.letters.size(), limit);
+      ASSERT_FALSE(page.letters.empty());
+      for (auto& letter : page.letters) seen += letter.id.str();
+      cursor = page.next;
+    } while (!cursor.empty());
+    EXPECT_EQ(seen, "s0q1q2q3s4s5q6s7q8") << limit;
+  }
+  for (std::string cursor : {"x", "e", "eee", "e5.1", "-1.e", "0.0"}) EXPECT_FALSE(run(merged.list(5, cursor, {}))) << cursor;
 }
 
 TEST_F(JoinedDeadLettersTest, ACursorOfNoPageIsRefused) {

@@ -103,6 +103,8 @@ core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const A
   if (request.action == core::actions::kAuth) claims.address = address = client_address(trusted_proxies_, asker.peer, head.forwarded_for);
   if (core::is_administrative(request.action)) {
     FLEXI_TRY(claims.from, judge(rules_, house_, asker));
+  } else if (!core::find_action(request.action)) {
+    if (const auto from = judge(rules_, house_, asker)) claims.from = from.value();  // for actions that have a signed hook
   }
   const bool log_grpc = plan.target == Target::log_grpc;
   if (own.id) claims.own_key = *own.id;

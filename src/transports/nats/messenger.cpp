@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "runtime/policies/backoff.hpp"
+
 namespace flexi::transports::nats {
 
 using core::Result;
@@ -90,17 +92,18 @@ Result<std::vector<Subscription>> Messenger::subscribe(const Connection& connect
 }
 
 void Messenger::run() {
-  for (auto pause = kFirstPause;; pause = std::min(pause * 2, kLongestPause)) {
+  for (std::int64_t failures = 1;; ++failures) {
     auto connection = Connection::open(server_);
     auto subscriptions = connection ? subscribe(connection.value()) : connection.error();
     if (subscriptions) {
-      pause = kFirstPause;
+      failures = 1;
       most_bytes_ = static_cast<std::size_t>(natsConnection_GetMaxPayload(connection.value().client()));
       note(core::ok());
       work(connection.value(), std::move(subscriptions).value());
     } else {
       note(subscriptions.error());
     }
+    const auto pause = runtime::policies::Backoff{kFirstPause, kLongestPause}.delay(failures);
     std::unique_lock lock(mutex_);
     if (stopping_) return;
     // Whoever said it is told that the connection broke, or that there is none.

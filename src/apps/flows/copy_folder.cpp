@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/copy_folder.hpp"
+
+#include <unistd.h>
+
+#include <cinttypes>
+#include <filesystem>
+#include <fstream>
+
+#include "apps/flows/endpoints.hpp"
+#include "apps/server/data_directory.hpp"
+#include "pipeline/ids.hpp"
+#include "runtime/new_file.hpp"
+#include "runtime/text/murmur.hpp"
+
+namespace flexi::apps {
+
+namespace fs = std::filesystem;
+using core::Result;
+
+namespace {
+
+/// Two digests of a copy's canonical addresses. Either identifies it.
+struct CopyIdentity {
+  std::string absolute;
+  std::string relative;  ///< with paths relative to the data folder, so that both can move together
+
+  static CopyIdentity of(const std::string& data_dir, const services::broker::CustomActionOptions& copy) {
+    std::error_code ignored;
+    CopyIdentity identity{"", fs::relative(".", data_dir, ignored)};
+    for (const auto* entries : {&copy.from, &copy.to})
+      for (const auto& endpoint : identities_of(kCopyAction, *entries)) {
+        identity.absolute = pipeline::digest_id({identity.absolute, endpoint.address});
+        identity.relative = pipeline::digest_id({identity.relative, endpoint.kind == "file" ? endpoint.plain_display : endpoint.address});
+      }
+    return identity;
+  }
+
+  bool owns(const fs::path& folder) const {
+    CopyIdentity stored;
+    std::ifstream(folder / "identity") >> stored.absolute >> stored.relative;
+    return stored.absolute == absolute || stored.relative == relative;
+  }
+
+  /// @return false: another copy owns it
+  Result<bool> claim(const fs::path& folder) const {
+    FLEXI_TRY(DataDirectory::open_shared(folder, true));
+    const auto file = folder / "identity", partial = folder / ("identity." + std::to_string(::getpid()));
+    if (!(std::ofstream(partial) << absolute << '\n' << relative << std::endl))
+      return core::unavailable(partial.string() + " cannot be written: is the disk full?");
+    const auto published = runtime::publish_file(partial, file);
+    std::error_code ignored;
+    fs::remove(partial, ignored);
+    if (!published && published.error().kind != core::ErrorKind::conflict) return published.error();
+    return owns(folder);
+  }
+};
+
+std::string plain_folder_name(const services::broker::CustomActionOptions& copy) {
+  auto name = delivery_name(kCopyAction, copy.from.front().url);
+  for (const auto& entry : copy.to) name += delivery_name(" ", entry.url);
+  char digits[17];
+  std::snprintf(digits, sizeof digits, "%016" PRIx64, runtime::name_hash(name));
+  return digits;
+}
+
+}  // namespace
+
+Result<std::string> claim_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy) {
+  FLEXI_TRY(DataDirectory::open_shared(data_dir, true));
+  const auto identity = CopyIdentity::of(data_dir, copy);
+  const auto plain = data_dir + "/copies/" + plain_folder_name(copy);
+  if (identity.owns(plain)) return plain;
+
+  std::error_code error;
+  const bool is_unclaimed = fs::exists(plain, error) && !fs::exists(plain + "/identity", error);
+  for (fs::directory_iterator folder(data_dir + "/copies", error), end; !is_unclaimed && !error && folder != end; folder.increment(error))
+    if (identity.owns(folder->path())) return folder->path().string();
+  for (const auto& folder : {plain, plain + "-" + identity.absolute.substr(0, 16)}) {
+    FLEXI_TRY(const bool claimed, identity.claim(folder));
+    if (claimed) return folder;
+  }
+  return core::conflict(plain + " belongs to another copy: use another --data-dir");
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/endpoint_names.hpp"
+
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include "apps/flows/endpoints.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/murmur.hpp"
+#include "runtime/text/text_file.hpp"
+
+namespace flexi::apps {
+
+using core::EndpointIdentity;
+using drivers::Endpoint;
+
+namespace {
+
+constexpr std::size_t kQueryDigestDigits = 16, kSuffixDigits = 8;
+
+constexpr std::pair<std::string_view, std::uint16_t> kConnectorPorts[] = {
+    {"amqp", 5672}, {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},  {"mqtts", 8883},
+    {"nats", 4222}, {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379}, {"rediss", 6379}};
+
+/// An option that selects other data, or gives a checkpoint another meaning.
+struct Selector {
+  std::string_view kind, option, default_value;
+};
+constexpr Selector kSelectors[] = {{"amqp", "exchange", ""}, {"amqp", "key", ""},          {"amqp", "queue", ""},
+                                   {"cron", "zone", ""},     {"postgres", "cursor", "id"}, {"redis", "database", "0"}};
+
+/// Cryptographic, because the text may contain a token.
+std::string digest_prefix(std::string_view text, std::size_t digits) {
+  std::array<std::uint8_t, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  return runtime::to_hex(digest).substr(0, digits);
+}
+
+std::string endpoint_kind(const Endpoint& endpoint) {
+  if (const auto* connector = connector_of(endpoint)) return std::string(connector->schemes.front());
+  const auto scheme = core::scheme_of(endpoint.scheme + "://");
+  return scheme && scheme->secure ? endpoint.scheme.substr(0, endpoint.scheme.size() - 1) : endpoint.scheme;
+}
+
+/// 0: the scheme has no server.
+std::uint16_t scheme_port(const Endpoint& endpoint) {
+  for (auto& [scheme, port] : kConnectorPorts)
+    if (scheme == endpoint.scheme) return port;
+  const auto scheme = core::scheme_of(endpoint.scheme + "://");
+  return scheme ? scheme->port : 0;
+}
+
+/// The default port is left out, so that switching to TLS keeps the identity.
+std::string canonical_hosts(const Endpoint& endpoint) {
+  const auto port = scheme_port(endpoint);
+  if (port == 0 && endpoint.hosts.empty()) return {};
+  const auto port_suffix = ":" + std::to_string(port);
+  std::set<std::string> hosts;
+  for (auto& host : endpoint.hosts_or("localhost", port))
+    hosts.insert(runtime::in_lower_case(host.ends_with(port_suffix) ? host.substr(0, host.size() - port_suffix.size()) : host));
+  std::string text;
+  for (auto& host : hosts) text.append(text.empty() ? "//" : ",").append(host);
+  return text + "/";
+}
+
+/// Symbolic links are not resolved: the identity must not depend on whether the file exists.
+std::string canonical_path(const Endpoint& endpoint, std::string_view kind) {
+  if (kind == "amqp" && endpoint.path == "/") return {};  // the default virtual host
+  if (kind != "file" || endpoint.path == "-") return endpoint.path;
+  std::error_code failed;
+  const auto path = std::filesystem::absolute(runtime::expand_home(endpoint.path), failed);
+  return failed ? endpoint.path : path.lexically_normal().string();
+}
+
+std::string selecting_options(const Endpoint& endpoint, std::string_view kind) {
+  std::string text;
+  for (auto& selector : kSelectors) {
+    if (selector.kind != kind) continue;
+    auto value = selector.default_value;
+    for (auto& [option, given] : endpoint.options)
+      if (option == selector.option && !given.empty()) value = given;
+    if (value != selector.default_value) text.append(text.empty() ? "?" : "&").append(selector.option).append("=").append(value);
+  }
+  return text;
+}
+
+std::string query_digest(const Endpoint& endpoint) {
+  const std::multimap<std::string, std::string> sorted(endpoint.options.begin(), endpoint.options.end());
+  std::string text;
+  for (auto& [name, value] : sorted) text += std::to_string(name.size()) + ":" + name + std::to_string(value.size()) + ":" + value;
+  return digest_prefix(text, kQueryDigestDigits);
+}
+
+/// A label is also a RabbitMQ binding key, where '*' and '#' are wildcards, and part of a queue name, whose length is limited.
+std::string make_label(std::string_view action, std::string_view display) {
+  constexpr std::size_t kMaxBytes = 180;
+  auto label = std::string(action) + "@";
+  for (char c : display) {
+    if (c == '*') label += "%2A";
+    else if (c == '#') label += "%23";
+    else label += c;
+  }
+  if (label.size() <= kMaxBytes) return label;
+  return label.substr(0, kMaxBytes - 20) + "~" + std::to_string(runtime::name_hash(label) % 1'000'000'000);
+}
+
+/// The fields that depend on the URL alone.
+EndpointIdentity identity_of_url(const std::string& url) {
+  const auto parsed = Endpoint::parse(url);
+  if (!parsed) return {.address = url, .base = url, .plain_display = url};
+  const auto& endpoint = parsed.value();
+  const auto kind = endpoint_kind(endpoint);
+  const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint, kind) + selecting_options(endpoint, kind);
+  const bool has_query = !connector_of(endpoint) && !endpoint.options.empty();
+  return {.kind = kind, .address = has_query ? base + "?" + query_digest(endpoint) : base, .base = base, .plain_display = endpoint.name};
+}
+
+}  // namespace
+
+std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries) {
+  std::vector<EndpointIdentity> identities;
+  std::map<std::string, int> uses;
+  for (auto& entry : entries) {
+    auto& identity = identities.emplace_back(identity_of_url(entry.url));
+    identity.name = entry.name;
+    identity.display = entry.name.empty() ? identity.plain_display : entry.name;
+    ++uses[identity.display];
+  }
+  for (auto& identity : identities) {
+    if (uses[identity.display] > 1) identity.display += "~" + digest_prefix(identity.address, kSuffixDigits);
+    identity.label = make_label(action, identity.display);
+    identity.plain_label = make_label(action, identity.plain_display);
+  }
+  return identities;
+}
+
+std::string canonical_address(const std::string& url) { return identity_of_url(url).address; }
+
+std::string delivery_name(std::string_view action, const std::string& url) { return make_label(action, identity_of_url(url).plain_display); }
+
+std::vector<std::string> delivery_labels(const services::broker::CustomActions& actions) {
+  std::vector<std::string> labels;
+  for (auto& [name, action] : actions)
+    for (auto& identity : identities_of(name, action.to)) labels.push_back(std::move(identity.label));
+  return labels;
+}
+
+}  // namespace flexi::apps

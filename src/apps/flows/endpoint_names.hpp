@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The names under which the state of sources and destinations is stored. Journals, queue names and message ids depend on them, so the result
+// for an existing address must never change.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/endpoint_identity.hpp"
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::apps {
+
+/// One identity for each entry of an action's `from` or `to`, in the same order. No identity depends on that order.
+std::vector<core::EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries);
+
+/// EndpointIdentity::address of a URL. Any other text, such as a name, is returned unchanged.
+std::string canonical_address(const std::string& url);
+
+/// EndpointIdentity::plain_label of a URL: "orders@kafka://one:9092/orders".
+std::string delivery_name(std::string_view action, const std::string& url);
+
+/// The labels of all destinations of all actions.
+std::vector<std::string> delivery_labels(const services::broker::CustomActions& actions);
+
+}  // namespace flexi::apps

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::apps {
+
+/// A list from the environment is split at every comma, also between the hosts of one address. This rejoins the parts that have no scheme.
+void join_hosts(std::vector<runtime::NamedAddress>& entries);
+void join_hosts(std::vector<std::string>& urls);
+
+/// Every invalid `from`, `to`, `when` and `shape`, with its path below the table: "orders.to".
+runtime::Problems check_endpoints(const services::broker::CustomActions& actions);
+/// Valid addresses whose guarantees are weaker than users may expect.
+runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions);
+
+}  // namespace flexi::apps

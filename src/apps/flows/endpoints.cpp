@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/endpoints.hpp"
+
+#include <algorithm>
+
+#include "apps/server/events_source.hpp"
+#include "connectors/amqp/amqp.hpp"
+#include "connectors/cron/cron.hpp"
+#include "connectors/file/file.hpp"
+#include "connectors/kafka/kafka.hpp"
+#include "connectors/mqtt/mqtt.hpp"
+#include "connectors/nats/nats.hpp"
+#include "connectors/postgres/postgres.hpp"
+#include "connectors/redis/redis.hpp"
+#include "pipeline/shape.hpp"
+
+namespace flexi::apps {
+
+using connectors::Connector;
+using core::Result;
+using drivers::Endpoint;
+
+namespace {
+
+const Connector kEvents{.schemes = {"events"}, .source = make_events_source};
+
+const Connector* const kConnectors[] = {
+    &kEvents,
+    &connectors::amqp::kConnector,
+    &connectors::cron::kConnector,
+    &connectors::file::kConnector,
+    &connectors::kafka::kConnector,
+    &connectors::mqtt::kConnector,
+    &connectors::nats::kConnector,
+    &connectors::postgres::kConnector,
+    &connectors::redis::kConnector,
+};
+
+/// "file:, nats:": the schemes of the connectors that have this factory.
+std::string schemes_with(auto Connector::*factory) {
+  std::string names;
+  for (auto* connector : kConnectors)
+    if (connector->*factory)
+      for (auto scheme : connector->schemes) names.append(names.empty() ? "" : ", ").append(scheme).append(":");
+  return names;
+}
+
+/// Removes an option that all sources have, because a connector refuses options that it does not know.
+std::string extract_option(Endpoint& endpoint, std::string_view name) {
+  const auto option = std::find_if(endpoint.options.begin(), endpoint.options.end(), [name](auto& one) { return one.first == name; });
+  if (option == endpoint.options.end()) return {};
+  auto value = std::move(option->second);
+  endpoint.options.erase(option);
+  return value;
+}
+
+}  // namespace
+
+const Connector* connector_of(const Endpoint& endpoint) {
+  for (auto* connector : kConnectors)
+    if (std::find(connector->schemes.begin(), connector->schemes.end(), endpoint.scheme) != connector->schemes.end()) return connector;
+  return nullptr;
+}
+
+Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url) {
+  FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  if (auto* connector = connector_of(endpoint); connector && connector->destination) return connector->destination(endpoint);
+  if (core::scheme_of(endpoint.scheme + "://")) {
+    FLEXI_TRY(services::broker::parse_action_target(url));
+    return nullptr;
+  }
+  return endpoint.wrong("messages can't go there: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
+}
+
+Result<OpenedSource> open_source(std::string_view url, std::string reader) {
+  FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  endpoint.reader = std::move(reader);
+  auto id_field = extract_option(endpoint, "id");
+  auto* connector = connector_of(endpoint);
+  if (!connector || !connector->source) return endpoint.wrong("no messages come from there: a source begins with " + schemes_with(&Connector::source));
+  FLEXI_TRY(auto source, connector->source(endpoint));
+  return OpenedSource{endpoint.name, std::move(id_field), std::move(source)};
+}
+
+Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
+                                                       const transports::Process& process, pipeline::DestinationClientOptions options) {
+  FLEXI_TRY(auto destination, check_destination(url));
+  if (!destination) return connect(url);
+  return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);
+}
+
+Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
+                                             const services::broker::CustomActionOptions& options, runtime::Metrics& metrics) {
+  if (options.when.empty() && options.shape.empty()) return client;
+  FLEXI_TRY(auto shape, pipeline::Shape::make(options.when, options.shape));
+  return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "apps/flows/endpoint_names.hpp"
+#include "connectors/connector.hpp"
+#include "core/transport.hpp"
+#include "drivers/wire/ingress.hpp"
+#include "pipeline/destination_client.hpp"
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::apps {
+
+/// Creates the client of a webhook or an external service.
+using ConnectForeign = std::function<core::Result<std::unique_ptr<core::Client>>(std::string endpoint)>;
+
+/// Null for webhooks, services and unknown schemes.
+const connectors::Connector* connector_of(const drivers::Endpoint& endpoint);
+
+/// One entry of `from`.
+struct OpenedSource {
+  std::string name, id_field;
+  std::unique_ptr<core::Source> source;
+};
+/// @param reader Endpoint::reader
+/// @return invalid_argument that says what is wrong with the address, or lists the schemes
+core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect");
+
+/// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
+core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url);
+/// Any destination as a request handler, for messages that do not come from a journal.
+core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
+                                                             const transports::Process& process, pipeline::DestinationClientOptions options = {});
+
+/// Applies the action's `when` and `shape`, if it has any, before `client`.
+core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
+                                                   const services::broker::CustomActionOptions& options, runtime::Metrics& metrics);
+
+}  // namespace flexi::apps

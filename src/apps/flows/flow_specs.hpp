@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "apps/flows/handler_target.hpp"
+#include "pipeline/spec.hpp"
+#include "queues/embedded/queue_options.hpp"
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::apps {
+
+/// Makes the client of a webhook or service in an action's `to`: AllTransports::connect_destination.
+using ConnectDestination =
+    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::CustomActionOptions& action)>;
+
+pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
+
+/// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its connection.
+/// Lifetime/threads: one thread at a time
+class FlowSpecs {
+ public:
+  struct Ports {
+    std::string reader;  ///< the prefix of consumer group names
+    ConnectDestination connect;
+    std::function<core::Handler*(const std::string& action)> service_of{};  ///< of a `url` action
+    /// Makes the publisher of one queue, where RabbitMQ is the buffer. Null: the journal is.
+    std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
+  };
+  FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
+
+  core::Result<pipeline::FlowSpec> make(const std::string& action, const services::broker::CustomActionOptions& options);
+
+ private:
+  struct Opened {
+    std::weak_ptr<core::Destination> ordered;
+    std::weak_ptr<pipeline::RequestTarget> requests;
+  };
+  /// @param url empty: the action's service
+  core::Result<void> open(pipeline::DestinationSpec& spec, const std::string& url, const services::broker::CustomActionOptions& options);
+
+  const Ports ports_;
+  const queues::embedded::QueueOptions defaults_;
+  HandlerTargets& targets_;
+  std::map<std::string, Opened> opened_;  ///< by all settings that they depend on
+};
+
+}  // namespace flexi::apps

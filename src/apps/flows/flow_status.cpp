@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/flow_status.hpp"
+
+#include <algorithm>
+
+#include "core/timestamp.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::apps {
+
+using runtime::JsonWriter;
+
+namespace {
+
+/// Connectors begin their errors with the address, which the row already shows.
+std::string_view without_address(std::string_view failure, std::string_view address) {
+  if (!failure.starts_with(address)) return failure;
+  const auto rest = failure.substr(address.size());
+  if (!rest.starts_with(": ") && !rest.starts_with(' ')) return failure;  // the name "redis" and the address "redis://…"
+  return rest.substr(std::min(rest.find_first_not_of(": "), rest.size()));
+}
+
+const char* source_state_name(pipeline::SourceStatus::State state) {
+  using State = pipeline::SourceStatus::State;
+  switch (state) {
+    case State::failing: return "failing";
+    case State::ended: return "ended";
+    case State::waiting: return "waiting";
+    case State::reading: break;
+  }
+  return "read";
+}
+
+}  // namespace
+
+std::string sources_json(const pipeline::Status& status) {
+  JsonWriter json;
+  json.begin_array();
+  for (auto& source : status.sources) {
+    json.begin_object().field("action", source.action).field("source", source.source).field("label", source.label);
+    json.field("taken", source.committed).field("duplicates", source.duplicates).field("state", source_state_name(source.state));
+    if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
+    if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
+    json.end_object();
+  }
+  return json.end_array().take();
+}
+
+std::string destinations_json(const pipeline::Status& status) {
+  JsonWriter json;
+  json.begin_array();
+  for (auto& row : status.destinations) {
+    const auto& counts = row.counts;
+    if (row.parked && counts.pending + counts.delayed + counts.dead == 0) continue;
+    json.begin_object().field("action", row.action).field("destination", row.destination).field("label", row.label).field("delivered", row.delivered);
+    json.field("pending", counts.pending).field("delayed", counts.delayed).field("dead_letters", counts.dead);
+    if (row.parked) json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
+    else if (!row.failure.empty()) json.field("state", "failing").field("because", without_address(row.failure, row.destination));
+    else json.field("state", "ok");
+    json.end_object();
+  }
+  return json.end_array().take();
+}
+
+std::string quotas_json(const pipeline::Status& status, std::int64_t max_messages, std::int64_t max_bytes) {
+  JsonWriter json;
+  json.begin_array();
+  for (auto& quota : status.quotas) {
+    json.begin_object().field("action", quota.action).field("messages", quota.messages).field("bytes", quota.bytes);
+    json.field("max_messages", max_messages).field("max_bytes", max_bytes).field("full", quota.full).end_object();
+  }
+  return json.end_array().take();
+}
+
+JournalTotals journal_totals(const pipeline::Status& status) {
+  JournalTotals totals;
+  for (auto& destination : status.destinations) {
+    totals.depth += destination.counts.pending + destination.counts.delayed;
+    totals.dead_letters += destination.counts.dead;
+  }
+  for (auto& quota : status.quotas) totals.bytes += quota.bytes;
+  return totals;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/flows.hpp"
+
+#include <algorithm>
+
+namespace flexi::apps {
+
+using core::Result;
+
+Flows::Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process)
+    : targets_(process.shards.executor(0), process.log), specs_(std::move(ports), settings.queue, targets_) {}
+
+Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process) {
+  std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
+  FLEXI_TRY(flows->pipeline_, pipeline::Pipeline::open({journal, *flows->scheduler_, process.log, process.metrics, flow_limits(settings.queue)}));
+  return flows;
+}
+
+Result<std::vector<pipeline::FlowSpec>> Flows::specs_of(const services::broker::CustomActions& actions) {
+  const auto known = pipeline_->status().destinations;
+  std::vector<pipeline::FlowSpec> specs;
+  for (const auto& [name, options] : actions) {
+    const bool had_sources = std::any_of(known.begin(), known.end(), [&name = name](auto& destination) { return destination.label == name; });
+    if (options.from.empty() && options.to.empty() && !had_sources) continue;
+    FLEXI_TRY(auto spec, specs_.make(name, options));
+    specs.push_back(std::move(spec));
+  }
+  return specs;
+}
+
+core::awaitable<Result<std::vector<std::string>>> Flows::configure(std::vector<pipeline::FlowSpec> specs) {
+  return pool_.run([this, specs = std::move(specs)]() mutable { return pipeline_->configure(std::move(specs)); }, {});
+}
+
+core::awaitable<Result<core::Reply>> Flows::handle(core::Request request, core::CallContext context) {
+  auto start = [&](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
+    pipeline_->publish(std::move(request), context, [completion](Result<core::Reply> result) { completion->complete(std::move(result)); });
+  };
+  auto reply = co_await runtime::wait_for_completion<core::Reply>(start, runtime::cancelled_error(core::Sent::maybe));
+  if (reply) reply.value().way = "amqp;queue=embedded";
+  co_return reply;
+}
+
+core::awaitable<void> Flows::stop_sources() {
+  (void)co_await pool_.run([this]() -> Result<void> { return pipeline_->stop_sources(), core::ok(); }, {});
+}
+
+core::awaitable<void> Flows::stop(core::StopOptions options) {
+  (void)co_await pool_.run([this, options]() -> Result<void> { return pipeline_->stop(options.grace), core::ok(); }, {});
+  co_await targets_.stop();
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/destination.hpp"
+#include "core/source.hpp"
+#include "drivers/endpoint/endpoint.hpp"
+
+namespace flexi::connectors {
+
+/// What one folder offers, as its `kConnector`. src/apps/flows/endpoints.cpp lists them all.
+struct Connector {
+  std::vector<std::string_view> schemes;  ///< "redis", "rediss"; the first names the kind
+  /// The factories validate the whole address and connect to nothing. Null: there is no such source or destination.
+  core::Result<std::unique_ptr<core::Source>> (*source)(const drivers::Endpoint& from) = nullptr;
+  core::Result<std::unique_ptr<core::Destination>> (*destination)(const drivers::Endpoint& to) = nullptr;
+  /// A warning about a valid address, such as "may lose …". Null or empty: there is none.
+  std::string (*warning)(const drivers::Endpoint& endpoint) = nullptr;
+};
+
+}  // namespace flexi::connectors

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "connectors/file/line_format.hpp"
+#include "connectors/file/open_file.hpp"
+#include "core/destination.hpp"
+
+namespace flexi::connectors::file {
+
+/// Writes to standard output, a pipe or a device. Nothing can be taken back there, so an interrupted line is completed by the next call.
+/// Lifetime/threads: one thread
+class StreamWriter {
+ public:
+  StreamWriter(OpenFile stream, std::string name, LineEncoder encoder);
+  /// As Destination::deliver().
+  core::Result<void> deliver(std::span<core::Outgoing> records);
+
+ private:
+  /// Removes what it has written from `text`.
+  core::Result<void> write(std::string_view& text);
+
+  const OpenFile stream_;
+  const std::string name_;
+  LineEncoder encoder_;
+  int write_flags_ = 0;
+  bool started_ = false;
+  std::string text_;
+  std::string interrupted_id_, interrupted_rest_;
+};
+
+}  // namespace flexi::connectors::file

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/kafka/client.hpp"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <future>
+#include <thread>
+#include <utility>
+
+namespace flexi::connectors::kafka {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::milliseconds kMetadataTimeout{500}, kTopicCreation{1'500}, kProbeTimeout{4'000}, kCloseTimeout{2'000};
+constexpr int kVersionWithScramFix = 0x02060100;
+
+/// Unsent data is dropped when the socket closes, so it cannot arrive after the recovery scan of the next producer.
+int open_resetting_socket(int domain, int type, int protocol, void*) {
+  const int fd = ::socket(domain, type | SOCK_CLOEXEC, protocol);
+  const linger reset{.l_onoff = 1, .l_linger = 0};
+  if (fd >= 0) ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+  return fd;
+}
+
+}  // namespace
+
+int milliseconds_until(Clock::time_point deadline) {
+  return static_cast<int>(std::max<std::int64_t>(std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count(), 0));
+}
+
+/// The target of librdkafka's callbacks. It lives as long as the handle, which may outlive the Client.
+struct Client::Events {
+  Callbacks callbacks;
+  bool disconnected = false, login_refused = false;
+  std::string last_reason;
+
+  static void on_error(rd_kafka_t*, int code, const char* reason, void* opaque) {
+    auto& self = *static_cast<Events*>(opaque);
+    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED) self.login_refused = true;
+    if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) self.disconnected = true;
+    else self.last_reason = reason;
+  }
+
+  static void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
+    if (const auto& delivered = static_cast<Events*>(opaque)->callbacks.delivered) delivered(*message);
+  }
+
+  static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* partitions, void* opaque) {
+    const auto& rebalanced = static_cast<Events*>(opaque)->callbacks.rebalanced;
+    if (rebalanced) rebalanced(event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS ? partitions : nullptr);
+    else rd_kafka_assign(handle, nullptr);
+  }
+};
+
+Client::Client(Address address) : address_(std::move(address)), events_(std::make_unique<Events>()) {}
+
+// rd_kafka_destroy() has no timeout and cannot be cancelled: it waits for a frozen coordinator or a name lookup. It therefore runs on a thread
+// that owns all it needs, and is left to finish in the background if it takes too long.
+Client::~Client() {
+  if (!handle_) return;
+  const bool in_group = events_->callbacks.rebalanced != nullptr;
+  if (events_->callbacks.delivered) rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT | RD_KAFKA_PURGE_F_NON_BLOCKING);
+  events_->callbacks = {};
+  topic_.reset();
+  std::packaged_task<void()> close([handle = handle_, in_group, events = std::move(events_)] {
+    if (in_group) rd_kafka_consumer_close(handle);
+    rd_kafka_destroy(handle);
+  });
+  const auto closed = close.get_future();
+  std::thread closer(std::move(close));
+  if (closed.wait_for(kCloseTimeout) == std::future_status::ready) closer.join();
+  else closer.detach();
+}
+
+Result<std::string> Client::probe(const Address& address) {
+  Client client(address);
+  FLEXI_TRY(client.open(RD_KAFKA_CONSUMER, {}));
+  FLEXI_TRY(const auto count, client.partition_count(Clock::now() + kProbeTimeout));
+  return std::to_string(count) + (count == 1 ? " partition" : " partitions");
+}
+
+Result<void> Client::open(rd_kafka_type_t type, Callbacks callbacks) {
+  FLEXI_TRY(auto conf, address_.configuration());
+  rd_kafka_conf_set_opaque(conf.get(), events_.get());
+  rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});  // failures also reach on_error
+  rd_kafka_conf_set_error_cb(conf.get(), Events::on_error);
+  if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_socket_cb(conf.get(), open_resetting_socket);
+  if (callbacks.delivered) rd_kafka_conf_set_dr_msg_cb(conf.get(), Events::on_delivery);
+  if (callbacks.rebalanced) rd_kafka_conf_set_rebalance_cb(conf.get(), Events::on_rebalance);
+  events_->callbacks = std::move(callbacks);
+
+  char reason[512] = {};
+  handle_ = rd_kafka_new(type, conf.get(), reason, sizeof reason);
+  if (!handle_) return core::invalid_argument(address_.name + ": " + reason);
+  static_cast<void>(conf.release());  // owned by the handle
+  rd_kafka_poll(handle_, 0);          // produces the first OAUTHBEARER token
+  topic_.reset(rd_kafka_topic_new(handle_, address_.topic.c_str(), nullptr));
+  if (!topic_) return error_of(RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION);
+  return core::ok();
+}
+
+std::size_t Client::number(const char* property) const {
+  char text[32] = {};
+  std::size_t size = sizeof text;
+  rd_kafka_conf_get(rd_kafka_conf(handle_), property, text, &size);
+  return std::strtoull(text, nullptr, 10);
+}
+
+Result<std::int32_t> Client::partition_count(Clock::time_point deadline) {
+  // A broker that creates topics automatically reports them as missing at first.
+  const auto creation_deadline = std::min(deadline, Clock::now() + kTopicCreation);
+  for (;;) {
+    const struct rd_kafka_metadata* metadata = nullptr;
+    auto code = rd_kafka_metadata(handle_, 0, topic(), &metadata, static_cast<int>(kMetadataTimeout.count()));
+    std::int32_t count = 0;
+    if (metadata) {
+      if (metadata->topic_cnt == 1) code = metadata->topics[0].err, count = metadata->topics[0].partition_cnt;
+      rd_kafka_metadata_destroy(metadata);
+    }
+    rd_kafka_poll(handle_, 0);
+    if (!code && count > 0) {
+      events_->login_refused = false;
+      return count;
+    }
+    auto error = error_of(code);
+    const bool missing = error.kind == core::ErrorKind::not_found;
+    if (!missing && error.kind != core::ErrorKind::unavailable) return error;
+    if (Clock::now() >= (missing ? creation_deadline : deadline)) return error;
+    rd_kafka_poll(handle_, 50);
+  }
+}
+
+Result<Offsets> Client::offsets_at(Offsets partitions, std::int64_t time, Clock::time_point deadline) {
+  if (partitions.empty()) return partitions;
+  for (auto& entry : partitions) entry.second = time;
+  const auto list = list_of(partitions);
+  if (auto code = rd_kafka_offsets_for_times(handle_, list.get(), milliseconds_until(deadline))) return error_of(code);
+  return offsets_of(*list);
+}
+
+bool Client::was_disconnected() {
+  rd_kafka_poll(handle_, 0);
+  return std::exchange(events_->disconnected, false);
+}
+
+Owned<rd_kafka_topic_partition_list_t> Client::list_of(const Offsets& offsets) const {
+  Owned<rd_kafka_topic_partition_list_t> list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
+  for (const auto& [partition, offset] : offsets) rd_kafka_topic_partition_list_add(list.get(), address_.topic.c_str(), partition)->offset = offset;
+  return list;
+}
+
+Result<Offsets> Client::offsets_of(const rd_kafka_topic_partition_list_t& list) const {
+  Offsets offsets;
+  for (const auto& element : elements_of(list)) {
+    if (element.err) return error_of(element.err);
+    offsets[element.partition] = element.offset;
+  }
+  return offsets;
+}
+
+std::string Client::login_advice() const {
+  const auto mechanism = address_.properties.find("sasl.mechanism");
+  if (mechanism == address_.properties.end() || !mechanism->second.starts_with("SCRAM") || rd_kafka_version() >= kVersionWithScramFix) return {};
+  return std::string(": check the password; SCRAM on Kafka 4 also requires librdkafka 2.6.1 or later, and this is ") + rd_kafka_version_str();
+}
+
+core::Error Client::error_of(rd_kafka_resp_err_t code) const {
+  const auto& name = address_.name;
+  auto detail = std::string(rd_kafka_err2str(code)) + (events_->last_reason.empty() ? "" : "; " + events_->last_reason);
+  switch (code) {
+    case RD_KAFKA_RESP_ERR__AUTHENTICATION:
+    case RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED: return core::permission_denied(name + " refuses the login" + login_advice(), detail);
+    case RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM: return core::permission_denied(name + " does not offer this mechanism: try another `sasl`", detail);
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
+      return core::permission_denied(name + " denies access: grant this login the topic and, for a source, its consumer group", detail);
+    case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION: return core::not_found(name + ": there is no such topic; create it with kafka-topics.sh --create", detail);
+    case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION: return core::invalid_argument(name + ": the topic name is not valid", detail);
+    case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
+    case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
+      return core::invalid_argument(name + " takes no message of this size: see the topic's max.message.bytes", detail);
+    case RD_KAFKA_RESP_ERR_INVALID_RECORD: return core::invalid_argument(name + " refuses the message: a compacted topic requires a key", detail);
+    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP: return core::unavailable(name + " refuses the current time as a timestamp: check the clocks", detail);
+    default: return events_->login_refused ? error_of(RD_KAFKA_RESP_ERR__AUTHENTICATION) : core::unavailable(name + " does not answer", detail);
+  }
+}
+
+}  // namespace flexi::connectors::kafka

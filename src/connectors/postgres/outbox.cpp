@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/outbox.hpp"
+
+#include <boost/endian/conversion.hpp>
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+using pg::quoted_name;
+
+namespace {
+
+constexpr std::chrono::milliseconds kQueryTimeout{30'000};
+
+/// `parts`: relation $1, what it selects from, and their partitions. `related` adds the parents, through which rows are inserted too.
+constexpr const char* kRelatedRelations = R"(
+WITH RECURSIVE parts(oid) AS (
+  SELECT $1::oid UNION
+  SELECT next.oid FROM parts, LATERAL (
+    SELECT inhrelid FROM pg_inherits WHERE inhparent = parts.oid UNION ALL
+    SELECT d.refobjid FROM pg_rewrite r JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid
+    WHERE r.ev_class = parts.oid AND r.ev_type = '1' AND d.refclassid = 'pg_class'::regclass) AS next(oid)),
+related(oid) AS (SELECT oid FROM parts UNION SELECT inhparent FROM related JOIN pg_inherits ON inhrelid = related.oid)
+)";
+
+/// COPY takes no parameters.
+std::string literal(std::int64_t number) { return "'" + std::to_string(number) + "'::bigint"; }
+std::string literal(std::string_view text) {
+  std::string quoted = "E'";
+  for (char c : text) quoted.append(c == '\'' || c == '\\' ? 2 : 1, c);
+  return quoted + "'";
+}
+
+}  // namespace
+
+Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted) {
+  FLEXI_TRY(auto table, Table::open(address, interrupted));
+  Outbox outbox(address, std::move(table));
+  FLEXI_TRY(outbox.prepare(columns));
+  FLEXI_TRY(outbox.check_dependencies());
+  FLEXI_TRY(outbox.query(outbox.select_ + " > 0 LIMIT 0"));  // finds a missing privilege
+  return outbox;
+}
+
+Result<void> Outbox::prepare(const SourceColumns& columns) {
+  const auto* cursor = table_.find(columns.cursor);
+  if (!cursor || (cursor->base_type != "bigint" && cursor->base_type != "integer" && cursor->base_type != "smallint"))
+    return core::unavailable(address_->name + ": the column \"" + columns.cursor + "\" is " + (cursor ? cursor->declared_type : "missing") +
+                             ": ?cursor= must name an integer column that increases from row to row");
+  const auto* payload = table_.find(columns.payload);
+  binary_ = payload && payload->base_type == "bytea";
+  auto message = payload ? "t." + quoted_name(columns.payload) : "row_to_json(t.*)";
+  if (!binary_) message = "coalesce(" + message + "::text, 'null')";
+  cursor_ = "t." + quoted_name(columns.cursor);
+  // The comparison of oids hides the rows of a table that has just replaced ours.
+  select_ = "SELECT " + cursor_ + "::bigint, " + message + " FROM " + address_->table + " AS t WHERE " + literal(address_->table) +
+            "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
+  FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE has_sequence_privilege(name, 'SELECT')",
+                                       {pg::text(address_->table), pg::text(columns.cursor)}));
+  if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
+  return core::ok();
+}
+
+Result<void> Outbox::check_dependencies() {
+  constexpr const char* kSelect = R"(
+SELECT (SELECT min(relname::text) FROM parts JOIN pg_class c ON c.oid = parts.oid WHERE relkind IN ('f', 'm')),
+       EXISTS (SELECT FROM parts JOIN pg_rewrite r ON r.ev_class = parts.oid
+               JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid AND d.refclassid = 'pg_proc'::regclass),
+       pg_is_in_recovery())";
+  FLEXI_TRY(const auto found, query(std::string(kRelatedRelations) + kSelect, {pg::number(oid())}));
+  if (found.integer(0, 2) != 0) return core::unavailable(address_->name + ": the server is a standby, where late commits cannot be detected: name the primary");
+  if (!found.is_null(0, 0))
+    return core::unavailable(address_->name + ": " + quoted_name(found.text(0, 0)) +
+                             " is a foreign table or a materialized view, where late commits cannot be detected: read the underlying table instead");
+  calls_functions_ = found.integer(0, 1) != 0;
+  return core::ok();
+}
+
+Result<Outbox::State> Outbox::state() {
+  std::string sql = "SELECT to_regclass($1::text)::oid::bigint, txid_snapshot_xmin(txid_current_snapshot())";
+  if (!sequence_.empty())
+    sql += ", last_value - (NOT is_called)::int, pg_relation_filenode(to_regclass($1::text))::bigint, pg_relation_filenode(tableoid)::bigint FROM " + sequence_;
+  FLEXI_TRY(const auto row, query(sql, {pg::text(address_->table)}));
+  if (sequence_.empty()) return State{.relation = row.integer(0, 0), .horizon = row.integer(0, 1)};
+  return State{row.integer(0, 0), row.integer(0, 2), row.integer(0, 1), row.integer(0, 3), row.integer(0, 4)};
+}
+
+Result<Progress::Writers> Outbox::writers() {
+  // INSERT locks the table before nextval(), so pg_locks lists every transaction that could fill a gap. A function in a view may read any table.
+  constexpr const char* kSelect = R"(
+SELECT virtualtransaction::text FROM pg_locks
+WHERE locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+  AND mode NOT IN ('AccessShareLock', 'RowShareLock', 'ShareUpdateExclusiveLock') AND ($2::boolean OR relation IN (SELECT oid FROM related)))";
+  FLEXI_TRY(const auto rows, query(std::string(kRelatedRelations) + kSelect, {pg::number(oid()), pg::truth(calls_functions_)}));
+  Progress::Writers writing;
+  for (int row = 0; row < rows.size(); ++row) writing.emplace(rows.text(row, 0));
+  return writing;
+}
+
+Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler) {
+  return stream(select_ + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit), handler);
+}
+
+Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler) {
+  std::string from, to;
+  for (auto& gap : gaps) {
+    from.append(from.empty() ? "" : ",").append(std::to_string(gap.from));
+    to.append(to.empty() ? "" : ",").append(std::to_string(gap.to));
+  }
+  const auto limited = " LIMIT " + std::to_string(limit);
+  // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would trigger JIT compilation.
+  return stream("SELECT found.* FROM unnest((SELECT '{" + from + "}'::bigint[]), (SELECT '{" + to +
+                    "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select_ + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
+                    limited + ") AS found(number, message) ORDER BY gap.ordinal, found.number" + limited,
+                handler);
+}
+
+Result<std::optional<std::int64_t>> Outbox::last_row_before(std::int64_t horizon, std::int64_t limit) {
+  FLEXI_TRY(const auto row,
+            query("SELECT max(" + cursor_ + ")::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " <= $1::bigint AND age(t.xmin) > age($2::xid)",
+                  {pg::number(limit), pg::number(static_cast<std::uint32_t>(horizon))}));
+  return row.is_null(0, 0) ? std::nullopt : std::optional(row.integer(0, 0));
+}
+
+Result<bool> Outbox::is_newer_than_indexes(std::int64_t number) {
+  if (!table_.stores_rows()) return false;
+  FLEXI_TRY(const auto rows, query("SELECT FROM " + address_->table + " AS t JOIN pg_index i ON i.indrelid = t.tableoid WHERE " + cursor_ +
+                                       " = $1::bigint AND age(t.xmin) < age(i.xmin)",
+                                   {pg::number(number)}));
+  return rows.size() > 0;
+}
+
+Result<bool> Outbox::is_empty() {
+  FLEXI_TRY(const auto rows, query("SELECT FROM " + address_->table + " LIMIT 1"));
+  return rows.size() == 0;
+}
+
+Result<void> Outbox::listen(const std::string& channel) {
+  FLEXI_TRY(query("LISTEN " + quoted_name(channel)));
+  return core::ok();
+}
+
+Result<void> Outbox::wait_for_notification(std::chrono::milliseconds timeout) {
+  if (auto waited = table_.connection->wait_for_notice(timeout); !waited) return about(*address_, std::move(waited).error());
+  return core::ok();
+}
+
+Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Value>& values) {
+  auto rows = table_.connection->ask(sql, values, kQueryTimeout);
+  if (!rows) return about(*address_, std::move(rows).error());
+  return rows;
+}
+
+/// Binary COPY sends one row per message: the field count (2 bytes), then each field after its length (4 bytes, -1 for NULL).
+/// A file header precedes the first row, and a field count of -1 follows the last.
+Result<void> Outbox::stream(const std::string& sql, const RowHandler& handler) {
+  constexpr std::size_t kFileHeaderBytes = 19, kNumberAt = 6, kLengthAt = 14, kMessageAt = 18;
+  std::size_t header_bytes = kFileHeaderBytes;
+  const auto on_row = [&](std::string_view row) {
+    row.remove_prefix(std::min(row.size(), std::exchange(header_bytes, 0)));
+    if (row.size() < kMessageAt) return;
+    const auto* bytes = reinterpret_cast<const unsigned char*>(row.data());
+    const bool is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
+    handler(boost::endian::load_big_s64(bytes + kNumberAt), is_null ? std::nullopt : std::optional(row.substr(kMessageAt)));
+  };
+  auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)", on_row, kQueryTimeout);
+  if (!copied) return about(*address_, std::move(copied).error());
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/postgres/progress.hpp"
+#include "connectors/postgres/table.hpp"
+
+namespace flexi::connectors::postgres {
+
+struct SourceColumns {
+  std::string cursor = "id", payload = "payload";
+};
+
+/// The queries that a source makes about its table or view.
+/// Lifetime/threads: one thread; the address outlives it
+class Outbox {
+ public:
+  /// Receives a row's cursor value and message. Only a bytea message can be null.
+  using RowHandler = std::function<void(std::int64_t number, std::optional<std::string_view> message)>;
+  struct State {
+    std::int64_t relation = 0;  ///< the oid that the name has now; 0: none
+    std::optional<std::int64_t> sequence{};  ///< the last number issued; none: the cursor has no sequence that we may read
+    std::int64_t horizon = 0, table_file = 0, sequence_file = 0;  ///< see Progress
+  };
+
+  /// Connects, and checks that the relation can be read without skipping rows.
+  static core::Result<Outbox> open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted = {});
+
+  std::int64_t oid() const { return table_.oid; }
+  bool is_binary() const { return binary_; }
+  core::Result<State> state();
+  /// The transactions that may have drawn a number for a row that is not committed yet.
+  core::Result<Progress::Writers> writers();
+
+  core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler);
+  core::Result<void> read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler);
+  /// The highest number up to `limit` whose row was committed before `horizon`.
+  core::Result<std::optional<std::int64_t>> last_row_before(std::int64_t horizon, std::int64_t limit);
+  /// Whether the row was written after an index of its table had been created. A restore loads the rows first.
+  core::Result<bool> is_newer_than_indexes(std::int64_t number);
+  core::Result<bool> is_empty();
+
+  core::Result<void> listen(const std::string& channel);
+  core::Result<void> wait_for_notification(std::chrono::milliseconds timeout);
+
+ private:
+  Outbox(const TableAddress& address, Table table) : address_(&address), table_(std::move(table)) {}
+  core::Result<void> prepare(const SourceColumns& columns);
+  core::Result<void> check_dependencies();
+  core::Result<pg::Rows> query(const std::string& sql, const std::vector<pg::Value>& values = {});
+  core::Result<void> stream(const std::string& sql, const RowHandler& handler);
+
+  const TableAddress* address_;
+  Table table_;
+  std::string cursor_, select_, sequence_;  ///< SQL fragments
+  bool binary_ = false, calls_functions_ = false;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The script call that adds records to a stream once.
+//
+// Invariants
+//   - Entries and the keys that describe them are written by one script, so a crash leaves both or neither.
+//   - Redis does not roll a failed script back. The script therefore tries each command that an ACL could deny before it adds an entry.
+//   - A record is skipped only if its id is found. Offsets would not do: a data folder that is rolled back reuses them.
+//
+// Keys, all in the stream's cluster slot. PREFIX is "flexiconnect:{stream}:action".
+//   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed by a long outage.
+//   PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks also cover other writers: a restore,
+//                         `--restart`, another member of a source's group.
+//   PREFIX:ID             An empty string for each Outgoing::by_id record.
+//
+// An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random token of the pass that
+// wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its own lists.
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/destination.hpp"
+
+namespace flexi::connectors::redis {
+
+/// PREFIX as above. Callers may use the same id in several actions.
+std::string key_prefix(std::string_view stream, std::string_view action);
+
+class AppendCommand {
+ public:
+  struct Options {
+    std::string stream, value_field;
+    std::chrono::milliseconds remember{};
+    std::int64_t max_length = 0;  ///< 0: the stream is not trimmed
+  };
+
+  explicit AppendCommand(Options options) : options_(std::move(options)) {}
+
+  /// Call it for every new connection. A pass also ends when the offsets go back.
+  void begin_pass();
+  /// Appends one command for the first of `records` to `out`, and rejects those that cannot be an entry.
+  /// @return the records that it covers, at least one
+  std::span<core::Outgoing> encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records);
+
+ private:
+  /// Consecutive records that the script treats alike. Keys are indexes into KEYS, or 0.
+  struct Run {
+    std::size_t block_key = 0, id_key = 0, words_per_record = 0;
+    friend bool operator==(const Run&, const Run&) = default;
+  };
+
+  void add(core::Outgoing& outgoing, bool has_writer);
+  std::size_t add_key(std::string_view separator, std::string_view name);
+  std::size_t block_key(std::string_view id);
+  void close_run();
+
+  const Options options_;
+  std::string pass_;
+  std::uint64_t next_offset_ = 0;
+  std::string prefix_, key_;
+  std::string keys_, fields_;                  ///< encoded words
+  std::string runs_, fingerprints_;  ///< packed 8-byte numbers
+  std::size_t key_count_ = 0, field_words_ = 0;
+  std::map<std::uint64_t, std::size_t> block_keys_;
+  Run run_;
+  std::size_t run_length_ = 0;
+};
+
+}  // namespace flexi::connectors::redis

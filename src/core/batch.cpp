@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/batch.hpp"
+
+#include <bit>
+#include <charconv>
+#include <cstring>
+
+#include "core/timestamp.hpp"
+
+namespace flexi::core {
+
+namespace {
+
+static_assert(std::endian::native == std::endian::little && sizeof(PositionId) == 16, "position ids are stored as they are in memory");
+
+enum EntryFlag : unsigned {
+  has_value = 1,
+  has_key = 2,
+  has_content_type = 4,
+  has_headers = 8,
+  has_event_time = 16,
+  has_text_id = 32,
+  has_context = 64,
+  caller_chose_id = 128,
+  value_is_payload = 256,
+};
+
+constexpr auto kDigitPairs = [] {
+  std::array<char, 512> pairs{};
+  for (std::size_t byte = 0; byte < 256; ++byte) pairs[2 * byte] = "0123456789abcdef"[byte >> 4], pairs[2 * byte + 1] = "0123456789abcdef"[byte & 15];
+  return pairs;
+}();
+
+void append_time(std::string& out, Timestamp time) { append_varint(out, static_cast<std::uint64_t>(to_unix_micros(time))); }
+Timestamp read_time(ByteReader& reader) { return from_unix_micros(static_cast<std::int64_t>(reader.varint())); }
+
+}  // namespace
+
+void PositionId::write(char* out) const {
+  const char* pairs = kDigitPairs.data();
+  for (const auto half : {position, checksum})
+    for (int shift = 56; shift >= 0; shift -= 8, out += 2) std::memcpy(out, pairs + 2 * (half >> shift & 0xff), 2);
+}
+
+std::optional<PositionId> PositionId::parse(std::string_view text) {
+  if (text.size() != kDigits || text.find_first_not_of("0123456789abcdef") != text.npos) return std::nullopt;
+  PositionId id;
+  std::from_chars(text.data(), text.data() + kDigits / 2, id.position, 16);
+  std::from_chars(text.data() + kDigits / 2, text.data() + kDigits, id.checksum, 16);
+  return id;
+}
+
+std::string Entry::id() const {
+  if (!text_id.empty()) return std::string(text_id);
+  std::string text(PositionId::kDigits, '0');
+  position_id.write(text.data());
+  return text;
+}
+
+void Entry::encode(std::string& out) const {
+  unsigned flags = 0;
+  if (record.value) flags |= has_value;
+  if (record.key) flags |= has_key;
+  if (!record.content_type.empty()) flags |= has_content_type;
+  if (!record.headers.empty()) flags |= has_headers;
+  if (record.event_time != Timestamp{}) flags |= has_event_time;
+  if (!text_id.empty()) flags |= has_text_id;
+  if (accepted_at != Timestamp{}) flags |= has_context;
+  if (id_from_caller) flags |= caller_chose_id;
+  if (is_payload) flags |= value_is_payload;
+
+  append_varint(out, flags);
+  if (flags & has_text_id) append_sized(out, text_id);
+  else out.append(reinterpret_cast<const char*>(&position_id), sizeof position_id);
+  if (flags & has_value) append_sized(out, *record.value);
+  if (flags & has_key) append_sized(out, *record.key);
+  if (flags & has_content_type) append_sized(out, record.content_type);
+  if (flags & has_headers) append_sized(out, record.headers.encoded);
+  if (flags & has_event_time) append_time(out, record.event_time);
+  if (!(flags & has_context)) return;
+  for (const auto time : {accepted_at, expires_at}) append_time(out, time);
+  for (const auto text : {traceparent, caller, hops}) append_sized(out, text);
+}
+
+Entry Entry::decode(ByteReader& reader) {
+  Entry entry;
+  const auto flags = reader.varint();
+  entry.id_from_caller = flags & caller_chose_id;
+  entry.is_payload = flags & value_is_payload;
+  if (flags & has_text_id) entry.text_id = reader.sized();
+  else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty()) std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
+  if (flags & has_value) entry.record.value = reader.sized();
+  if (flags & has_key) entry.record.key = reader.sized();
+  if (flags & has_content_type) entry.record.content_type = reader.sized();
+  if (flags & has_headers) entry.record.headers.encoded = reader.sized();
+  if (flags & has_event_time) entry.record.event_time = read_time(reader);
+  if (!(flags & has_context)) return entry;
+  for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
+  for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();
+  return entry;
+}
+
+Result<Batch> Batch::parse(std::string bytes) {
+  Batch batch;
+  for (ByteReader reader(bytes); reader.remaining() > 0;) {
+    Entry::decode(reader);
+    if (reader.failed()) return internal("a batch in the journal is damaged: restore a backup");
+    batch.ends_.push_back(bytes.size() - reader.remaining());
+  }
+  batch.bytes_ = std::move(bytes);
+  return batch;
+}
+
+}  // namespace flexi::core

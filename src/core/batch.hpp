@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// A batch is a sequence of entries in one immutable buffer. This format is stored. An entry is, in the primitives of bytes.hpp:
+//
+//   flags         which of the optional fields follow, and the booleans of Entry (see batch.cpp)
+//   id            a string, or the two halves of a PositionId as 8 little-endian bytes each
+//   value, key, content type, headers      strings, each optional
+//   event time                             microseconds since 1970, optional
+//   accepted at, expires at, traceparent, caller, hops      optional as a group
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/record.hpp"
+#include "core/result.hpp"
+
+namespace flexi::core {
+
+/// The id of a record that has a position in its source.
+struct PositionId {
+  static constexpr std::size_t kDigits = 32;
+  std::uint64_t position = 0;  ///< Origin::sequence plus a hash of the source and partition
+  std::uint64_t checksum = 0;
+
+  /// Writes kDigits lower-case hexadecimal digits.
+  void write(char* out) const;
+  static std::optional<PositionId> parse(std::string_view text);
+  friend bool operator==(const PositionId&, const PositionId&) = default;
+};
+
+/// A record as the journal keeps it. Like Record, it is a view.
+struct Entry {
+  Record record{};
+  std::string_view text_id{};  ///< empty: position_id is its id
+  PositionId position_id{};
+  bool id_from_caller = false;
+  bool is_payload = false;  ///< the value is a caller's JSON as it was sent, possibly a `$message` envelope
+
+  Timestamp accepted_at{};  ///< zero: when its batch was appended, and the following fields are empty
+  Timestamp expires_at{};   ///< the deadline of a caller that waits for `stored`
+  std::string_view traceparent{}, caller{}, hops{};
+
+  std::string id() const;
+  void encode(std::string& out) const;
+  std::string encode() const {
+    std::string out;
+    encode(out);
+    return out;
+  }
+  /// The result is meaningless if `reader` has failed afterwards.
+  static Entry decode(ByteReader& reader);
+  static Entry decode(std::string_view encoded) {
+    ByteReader reader(encoded);
+    return decode(reader);
+  }
+};
+
+/// Encoded entries with an index. It is filled by one thread and then shared as const by all destinations.
+class Batch {
+ public:
+  /// Indexes stored bytes. @return internal if they are damaged
+  static Result<Batch> parse(std::string bytes);
+
+  void add(const Entry& entry) {
+    entry.encode(bytes_);
+    ends_.push_back(bytes_.size());
+  }
+  void add_encoded(std::string_view entry) {
+    bytes_.append(entry);
+    ends_.push_back(bytes_.size());
+  }
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
+
+  std::size_t size() const { return ends_.size(); }
+  bool empty() const { return ends_.empty(); }
+  std::string_view bytes() const { return bytes_; }
+  std::string_view encoded(std::size_t index) const {
+    const auto begin = index == 0 ? 0 : ends_[index - 1];
+    return {bytes_.data() + begin, ends_[index] - begin};
+  }
+  Entry operator[](std::size_t index) const { return Entry::decode(encoded(index)); }
+
+ private:
+  std::string bytes_;
+  std::vector<std::size_t> ends_;
+};
+
+}  // namespace flexi::core

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The durable state of all flows. A journal stores rows and applies transactions; src/pipeline makes every decision.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/batch.hpp"
+#include "core/endpoint_identity.hpp"
+#include "core/result.hpp"
+
+namespace flexi::core {
+
+using RowId = std::int64_t;    ///< of a flow, cursor or source; never reused
+using Offset = std::uint64_t;  ///< of a record in its flow; there may be gaps between batches
+
+struct FlowRow {
+  RowId id = 0;
+  std::string action{};
+  std::string first_action{};  ///< its name before any rename; ids made by `id=` depend on it
+  Offset end = 0;              ///< of the next record
+  std::int64_t bytes = 0;      ///< of all its batches, uncompressed
+};
+
+/// The account of one destination: accepted = delivered + filtered + expired + discarded + dead + delayed + pending.
+struct CursorCounts {
+  std::int64_t accepted = 0, delivered = 0, filtered = 0, expired = 0, discarded = 0, dead = 0, delayed = 0, pending = 0;
+  std::int64_t duplicates = 0, redelivered = 0;  ///< outside the sum
+  std::int64_t pending_bytes = 0, held_bytes = 0;
+
+  /// In stored order.
+  static constexpr auto fields() {
+    using C = CursorCounts;
+    return std::array{&C::accepted, &C::delivered, &C::filtered,   &C::expired,     &C::discarded,     &C::dead,
+                      &C::delayed,  &C::pending,   &C::duplicates, &C::redelivered, &C::pending_bytes, &C::held_bytes};
+  }
+  CursorCounts& operator+=(const CursorCounts& other) {
+    for (auto field : fields()) this->*field += other.*field;
+    return *this;
+  }
+};
+
+struct CursorRow {
+  RowId id = 0, flow = 0;
+  EndpointIdentity identity{};
+  bool parked = false;
+  std::string progress{};  ///< pipeline::Progress
+  Offset end = 0;          ///< of the last batch that is addressed to it
+  CursorCounts counts{};
+};
+
+struct SourceRow {
+  RowId id = 0, flow = 0;
+  EndpointIdentity identity{};
+  bool retired = false;  ///< it was removed from the configuration, and no other source is waiting to take its place
+  /// Fixed at the first use, so that a rename changes neither ids nor the consumer group.
+  std::string first_action{}, first_display{}, id_seed{}, reader{};
+  std::string checkpoint{};
+  std::int64_t digest_ids_left = 0;  ///< records that still get the ids of the release before the journal
+  friend bool operator==(const SourceRow&, const SourceRow&) = default;
+};
+
+struct BatchRow {
+  RowId flow = 0;
+  Offset first = 0, end = 0;
+  std::vector<RowId> targets{};  ///< the cursors that deliver it
+  Timestamp appended_at{};
+  std::string hops{};  ///< of the records that have none of their own
+  std::int64_t bytes = 0;
+  std::shared_ptr<const Batch> batch{};  ///< null in list_batches()
+};
+
+/// The leading halves of some position ids in one batch are within [low, high].
+struct SpanRow {
+  RowId flow = 0;
+  Offset batch = 0;  ///< BatchRow::first
+  std::uint64_t low = 0, high = 0;
+};
+
+/// An index entry for an id that is not derived from a position.
+struct KeyRow {
+  RowId flow = 0;
+  Offset offset = 0;
+  std::string id{};
+  std::uint64_t digest = 0;      ///< of the payload
+  std::vector<RowId> targets{};  ///< empty: no record is at this offset, because it is held or was written through
+  Timestamp at{};
+  Timestamp expires_at{};  ///< the latest deadline of its callers; zero once any of them was answered `accepted`
+};
+
+/// A record that is set aside for one cursor.
+struct HeldRow {
+  enum class State { delayed = 0, dead = 1, discarded = 2 };  ///< the numbers are stored
+  RowId serial = 0;                                           ///< assigned by the journal
+  RowId flow = 0, cursor = 0;
+  std::string id{};
+  State state = State::dead;
+  Timestamp at{};  ///< when it is due, died or was discarded
+  std::int64_t attempts = 0;
+  std::string reason{};
+  std::string entry{};  ///< one encoded Entry; empty once discarded
+};
+
+/// The records in [first, end) that one commit finished for a cursor.
+struct DeliveryRow {
+  RowId flow = 0, cursor = 0;
+  Offset first = 0, end = 0;
+  Timestamp at{};
+  std::string outcomes{};  ///< pipeline::OutcomeRuns
+};
+
+/// Recent position ids of a source that redelivers.
+struct SeenRow {
+  RowId source = 0;
+  std::int64_t serial = 0;
+  std::vector<PositionId> ids{};
+};
+
+/// Changes that are committed together or not at all.
+struct Transaction {
+  struct CursorChange {
+    RowId cursor = 0;
+    CursorCounts added{};
+    std::optional<std::string> progress{};
+    Offset end = 0;  ///< raises CursorRow::end
+  };
+  struct Range {
+    RowId flow = 0;
+    Offset first = 0, end = 0;
+  };
+
+  std::vector<FlowRow> flows{};      ///< inserted or replaced
+  std::vector<SourceRow> sources{};  ///< likewise
+  std::vector<CursorRow> cursors{};  ///< inserted; of an existing one, only identity and `parked` change
+  std::vector<CursorChange> changes{};
+  std::vector<BatchRow> batches{};
+  std::vector<SpanRow> spans{};
+  std::vector<KeyRow> keys{};  ///< replace those at the same offset
+  std::vector<HeldRow> held{};
+  std::vector<RowId> released{};  ///< serials of held rows to delete
+  std::vector<DeliveryRow> deliveries{};
+  std::vector<SeenRow> seen{};   ///< one without ids deletes that serial
+  std::vector<Range> trimmed{};  ///< the batches in them are deleted
+
+  /// The change of this cursor, which is added if there is none.
+  CursorChange& change(RowId cursor) {
+    for (auto& existing : changes)
+      if (existing.cursor == cursor) return existing;
+    return changes.emplace_back(CursorChange{.cursor = cursor});
+  }
+};
+
+/// Lifetime/threads: any thread; every call blocks
+class Journal {
+ public:
+  struct Snapshot {
+    std::string epoch;  ///< changes whenever offsets may be used again
+    std::vector<FlowRow> flows{};
+    std::vector<CursorRow> cursors{};
+    std::vector<SourceRow> sources{};
+  };
+  struct HeldQuery {
+    HeldRow::State state = HeldRow::State::dead;
+    RowId cursor = 0;  ///< 0: of all
+    std::pair<Timestamp, RowId> before{Timestamp::max(), 0};  ///< an exclusive upper bound of (at, serial)
+    bool newest_first = false;
+    std::size_t limit = 1;  ///< fewer are returned if they are large, but at least one
+  };
+  /// What the release before the journal stored for a source.
+  struct FormerSource {
+    std::string checkpoint;
+    std::vector<std::pair<std::string, Timestamp>> in_doubt{};  ///< ids that it may have delivered, and when it read them
+  };
+
+  virtual ~Journal() = default;
+
+  virtual Result<Snapshot> load() = 0;
+  /// @return ok once it is durable. After an Error, no later call of this object sees any part of it
+  virtual Result<void> commit(const Transaction& transaction) = 0;
+
+  /// The batch that contains `offset`, or else the next one.
+  virtual Result<std::optional<BatchRow>> read(RowId flow, Offset offset) = 0;
+  /// Batches from there on, without their records.
+  virtual Result<std::vector<BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) = 0;
+  virtual Result<std::vector<SpanRow>> find_spans(std::uint64_t position) = 0;
+  /// In ascending order of offset for each id. @param flow 0: of all
+  virtual Result<std::vector<KeyRow>> find_keys(RowId flow, std::span<const std::string_view> ids) = 0;
+  virtual Result<std::vector<HeldRow>> find_held(std::string_view id) = 0;
+  virtual Result<std::vector<HeldRow>> list_held(const HeldQuery& query) = 0;
+  virtual Result<std::optional<DeliveryRow>> find_delivery(RowId flow, RowId cursor, Offset offset) = 0;
+  virtual Result<std::vector<SeenRow>> load_seen(RowId source) = 0;
+  /// @return none unless that release may have read this source
+  virtual Result<std::optional<FormerSource>> find_former_source(std::string_view action, std::string_view display) = 0;
+
+  /// In a range that has no batches, deletes some of the keys that were finished before `before` or are below `below`, unless their record is held,
+  /// and the deliveries that no key needs. @return the offset up to which that is done
+  virtual Result<Offset> purge(const Transaction::Range& range, Timestamp before, Offset below) = 0;
+};
+
+}  // namespace flexi::core

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/record.hpp"
+#include "core/result.hpp"
+
+namespace flexi::core {
+
+/// Where a record was read. Its id is derived from this and from its content, so reading it again gives the same id.
+/// A record with neither partition nor dedup_key gets a new id every time.
+struct Origin {
+  /// Identifies a run of numbered records: a file's identity, a stream's creation time, a partition number. Empty: there are no positions.
+  std::string_view partition{};
+  /// The record's number or byte offset in the partition. Gaps and late arrivals are allowed.
+  std::uint64_t sequence = 0;
+  /// Without a partition: the id that the sender gave the record, if any. With one: the whole position as text, required only while
+  /// Intake::needs_dedup_keys(). Digest ids are stored at destinations, so a connector never changes this text or `sequence`.
+  std::string_view dedup_key{};
+  /// The record without the fields that differ between deliveries, such as a delivery count. Null: the record itself.
+  const Record* stable_form = nullptr;
+};
+
+/// Receives a source's records in batches, and commits them in order.
+/// Lifetime/threads: the source's thread only, during Source::run()
+class Intake {
+ public:
+  /// A source that redelivers keeps at most this many records added but unacknowledged; that many redeliveries are recognised.
+  static constexpr std::size_t kMaxUnacknowledged = 65'536;
+
+  virtual ~Intake() = default;
+
+  /// Copies a record into the open batch. Takes no lock and never blocks.
+  /// @return false: the record was added and the batch is full, so call push() as soon as a checkpoint is possible
+  virtual bool add(const Record& record, const Origin& origin) = 0;
+  /// Hands over the open batch, which may be empty, to be committed together with `checkpoint` (empty: unchanged). Does not wait for the
+  /// commit, but blocks while capacity() is 0. Call it whenever no more input is ready; small batches are merged.
+  /// @return false: the source is stopping, and the batch was dropped
+  virtual bool push(std::string_view checkpoint = {}) = 0;
+  /// How many records the next batch should have at most. 0: push() would block, because commits lag or the action's quota is used up.
+  virtual std::size_t capacity() const = 0;
+
+  /// How many of the records added during this run are committed, oldest first. Only these may be acknowledged.
+  virtual std::uint64_t committed_count() const = 0;
+  /// Blocks until committed_count() reaches `count`. @return whether it has
+  virtual bool wait_committed(std::uint64_t count, std::chrono::milliseconds timeout) = 0;
+  /// Blocks until everything pushed is committed. @return whether it is
+  virtual bool flush(std::chrono::milliseconds timeout) = 0;
+  /// The last committed checkpoint, also of an earlier process. Empty: there is none.
+  virtual std::string checkpoint() const = 0;
+  /// Whether ids are digests of Origin::dedup_key: with RabbitMQ as the buffer, and for a while after an upgrade. Changes only in push().
+  virtual bool needs_dedup_keys() const = 0;
+
+  /// Sleeps, but not beyond a stop request. @return false: the source is stopping
+  virtual bool sleep(std::chrono::milliseconds time) = 0;
+  virtual bool stopping() const = 0;
+  /// Clears the failure that the previous run reported.
+  virtual void report_connected() = 0;
+  /// Reports records that the server removed before they were read. @param count 0: unknown
+  virtual void report_lost(std::uint64_t count, std::string_view reason) = 0;
+};
+
+/// A system that records are read from. It knows its protocol and has no retry loop.
+/// Lifetime/threads: created by one thread and run by another, which may block
+class Source {
+ public:
+  virtual ~Source() = default;
+
+  /// Connects and reads until the intake is stopping, which it checks at least twice a second. Records that were added but not pushed are dropped.
+  /// @return ok at the end of the input or on a stop; after an Error it is run again with back-off, once all that it pushed is committed
+  virtual Result<void> run(Intake& intake) = 0;
+  /// True if the server tracks the position and sends unacknowledged records again. False if the checkpoint alone decides where reading resumes.
+  virtual bool redelivers() const = 0;
+  /// Checks, within five seconds and without side effects, that the source is reachable.
+  /// @return a short description, possibly empty; unimplemented if it cannot be checked
+  virtual Result<std::string> probe() { return unimplemented("is not tried"); }
+};
+
+}  // namespace flexi::core

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "pipeline/flow.hpp"
+#include "pipeline/spans.hpp"
+
+namespace flexi::pipeline {
+
+/// The entry with its batch's time and hops, unless it has its own.
+core::Entry with_context(core::Entry entry, const core::BatchRow& batch);
+
+/// Adds a held row to a transaction, or its removal, together with the change of its cursor's counts.
+void hold(core::Transaction& transaction, core::HeldRow row);
+void release(core::Transaction& transaction, const core::HeldRow& row);
+
+/// Adds records for one flow to a transaction: assigns offsets, forms batches, and counts the records as pending.
+/// Lifetime/threads: the flow's write lock is held from construction until the transaction is committed or dropped
+class Appender {
+ public:
+  Appender(Flow& flow, core::Transaction& transaction);
+
+  /// @param digest KeyRow::digest, if the entry has a text id
+  /// @param hops   BatchRow::hops
+  core::Offset add(const core::Entry& entry, std::uint64_t digest, const Targets& targets, std::string_view hops = {});
+  /// Adds entries that all have position ids.
+  void add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets, std::string_view hops);
+  /// Appends a record that has been in a journal before, for one cursor. It gets a text id, so that destinations recognise it by that.
+  /// @param digest none: the digest that the id already has
+  core::Result<void> add_again(core::Entry entry, core::RowId cursor, std::optional<std::uint64_t> digest = {});
+  /// Indexes the id of a record that is held instead of appended.
+  void add_key(std::string id, std::uint64_t digest);
+
+  /// Completes the transaction. @return the batches without targets, which are left out of it
+  std::vector<core::BatchRow> finish();
+
+  core::Timestamp now() const { return now_; }
+
+ private:
+  core::Batch& open_batch(const Targets& targets, std::string_view hops);
+  void begin_row(std::shared_ptr<const core::Batch> batch, const Targets& targets, std::string_view hops);
+  void end_row();
+
+  Flow& flow_;
+  core::Transaction& transaction_;
+  core::FlowRow flow_row_;
+  const core::Timestamp now_;
+  core::BatchRow row_;                 ///< being filled, if it has a batch
+  std::shared_ptr<core::Batch> open_;  ///< its batch
+  Spans spans_;
+  std::vector<core::KeyRow> held_keys_;
+  std::vector<core::BatchRow> untargeted_;
+};
+
+}  // namespace flexi::pipeline

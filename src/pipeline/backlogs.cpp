@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of Pipeline that empties a backlog without delivering it. Each step is one transaction, so a crash neither loses nor doubles a record.
+#include <algorithm>
+
+#include "pipeline/pipeline_impl.hpp"
+
+namespace flexi::pipeline {
+
+using core::HeldRow;
+using core::Result;
+
+struct Pipeline::Impl::Evacuation {
+  Outcome outcome;  ///< moved, discarded or dead
+  std::string reason{};
+  core::CursorRow to{};  ///< if moved
+
+  /// @param appender of the flow that receives the records
+  /// @return how many it has staged; 0: the backlog is empty
+  Result<std::size_t> stage(core::Journal& journal, core::RowId cursor, Window& window, core::Transaction& transaction, Appender& appender) const {
+    constexpr std::size_t kStepRecords = 4096;
+    FLEXI_TRY(window.fill(kStepRecords, kMaxBatchBytes, Window::Storage::shared));
+    for (auto& item : window.items()) {
+      item.outcome = outcome;
+      item.edit_failures().reason = reason;
+      if (outcome != Outcome::moved) continue;
+      FLEXI_TRY(appender.add_again(item.entry(), to.id));
+      transaction.change(to.id).added.accepted += 1;
+    }
+    window.progress().crash = {};
+    window.stage(transaction);
+    if (!window.items().empty()) return window.items().size();
+
+    FLEXI_TRY(auto rows, journal.list_held({.state = HeldRow::State::delayed, .cursor = cursor, .limit = kStepRecords}));
+    if (rows.empty() && outcome == Outcome::moved) {
+      FLEXI_TRY(rows, journal.list_held({.state = HeldRow::State::dead, .cursor = cursor, .limit = kStepRecords}));
+    }
+    for (auto& row : rows) {
+      release(transaction, row);
+      if (outcome == Outcome::moved) {
+        transaction.change(cursor).added.accepted -= 1;
+        transaction.change(to.id).added.accepted += 1;
+        row.flow = to.flow, row.cursor = to.id;
+      } else {
+        row.state = outcome == Outcome::dead ? HeldRow::State::dead : HeldRow::State::discarded;
+        row.at = appender.now(), row.reason = reason;
+        if (outcome == Outcome::discarded) row.entry.clear();
+      }
+      hold(transaction, std::move(row));
+    }
+    return rows.size();
+  }
+};
+
+namespace {
+
+enum class Wanted { parked, configured };
+
+Result<std::vector<core::CursorRow>> cursors_labelled(std::vector<core::CursorRow> cursors, Wanted wanted, const std::string& label) {
+  const bool parked = wanted == Wanted::parked;
+  std::erase_if(cursors, [parked](auto& row) { return row.parked != parked || (parked && row.counts.pending + row.counts.delayed + row.counts.dead == 0); });
+  std::string labels;
+  for (const auto& row : cursors) labels += (labels.empty() ? "" : ", ") + row.identity.label;
+  std::erase_if(cursors, [&label](auto& row) { return row.identity.label != label; });
+  if (!cursors.empty()) return cursors;
+  return core::not_found(label + " is not a " + (parked ? "parked backlog" : "configured destination") +
+                         (labels.empty() ? "; there is none" : "; choose from " + labels));
+}
+
+}  // namespace
+
+Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how, const core::CallContext& context) {
+  const auto budget = context.limited_to(context.remaining() / 2);  // the rest is for the last step and the answer
+  Moved moved;
+  for (const auto& cursor : cursors) {
+    remove_sender(cursor.id);
+    auto& from = flow(cursor.flow);
+    auto& to = *flows.at(how.outcome == Outcome::moved ? how.to.flow : cursor.flow);
+    for (Window window(from, cursor.id);; window.committed()) {
+      auto writes = to.flow.lock_writes();
+      core::Transaction transaction;
+      Appender appender(to.flow, transaction);
+      FLEXI_TRY(const auto count, how.stage(environment.journal, cursor.id, window, transaction, appender));
+      if (count == 0) break;
+      if (moved.messages > 0 && budget.expired()) return moved.more = true, moved;
+      appender.finish();
+      FLEXI_TRY(to.flow.commit(transaction));
+      if (&from != &to.flow) from.apply(transaction);
+      writes.unlock();
+      if (how.outcome == Outcome::moved && !transaction.held.empty()) to.writer.recheck_delayed();
+      moved.messages += count;
+    }
+  }
+  return moved;
+}
+
+Result<Pipeline::Moved> Pipeline::reassign_backlog(const std::string& label, const std::string& to_label, const core::CallContext& context) {
+  std::lock_guard lock(impl_->administration);
+  FLEXI_TRY(const auto parked, cursors_labelled(impl_->all_cursors(), Wanted::parked, label));
+  FLEXI_TRY(const auto to, cursors_labelled(impl_->all_cursors(), Wanted::configured, to_label));
+  return impl_->evacuate(parked, {.outcome = Outcome::moved, .to = to.front()}, context);
+}
+
+Result<Pipeline::Moved> Pipeline::discard_backlog(const std::string& label, const core::CallContext& context) {
+  std::lock_guard lock(impl_->administration);
+  FLEXI_TRY(const auto parked, cursors_labelled(impl_->all_cursors(), Wanted::parked, label));
+  return impl_->evacuate(parked, {Outcome::discarded, "discarded by an operator; its destination was no longer configured"}, context);
+}
+
+Result<void> Pipeline::dead_letter_backlogs(const std::string& reason) {
+  std::lock_guard lock(impl_->administration);
+  FLEXI_TRY(impl_->evacuate(impl_->all_cursors(), {Outcome::dead, reason}, {}));
+  return core::ok();
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/flow.hpp"
+
+#include <algorithm>
+
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+namespace {
+
+constexpr std::int64_t kMaxCachedBytes = 12 << 20;
+constexpr std::size_t kMaxCachedBatches = 1024;
+
+}  // namespace
+
+Flow::Flow(const Environment& environment, core::FlowRow row) : environment_(environment), id_(row.id), row_(std::move(row)) {}
+
+core::FlowRow Flow::row() const {
+  std::lock_guard lock(mutex_);
+  return row_;
+}
+
+std::vector<core::CursorRow> Flow::cursors() const {
+  std::lock_guard lock(mutex_);
+  std::vector<core::CursorRow> rows;
+  for (auto& [id, cursor] : cursors_) rows.push_back(cursor.row);
+  return rows;
+}
+
+core::CursorRow Flow::cursor(core::RowId cursor) const {
+  std::lock_guard lock(mutex_);
+  return cursors_.at(cursor).row;
+}
+
+core::Offset Flow::cursor_end(core::RowId cursor) const {
+  std::lock_guard lock(mutex_);
+  return cursors_.at(cursor).row.end;
+}
+
+Targets Flow::active_cursors() const {
+  std::lock_guard lock(mutex_);
+  Targets active;
+  for (auto& [id, cursor] : cursors_)
+    if (!cursor.row.parked) active.push_back(id);
+  return active;
+}
+
+QuotaStatus Flow::quota() const {
+  std::lock_guard lock(mutex_);
+  QuotaStatus quota{.action = row_.action};
+  for (auto& [id, cursor] : cursors_) {
+    if (cursor.row.parked) continue;
+    const auto& counts = cursor.row.counts;
+    quota.messages = std::max(quota.messages, counts.pending + counts.delayed + counts.dead);
+    quota.bytes = std::max(quota.bytes, counts.pending_bytes + counts.held_bytes);
+  }
+  quota.messages += reserved_messages_;
+  quota.bytes += reserved_bytes_;
+  quota.full = quota.messages >= environment_.limits.max_messages || quota.bytes >= environment_.limits.max_bytes;
+  return quota;
+}
+
+Result<void> Flow::commit(const core::Transaction& transaction) {
+  FLEXI_TRY(environment_.journal.commit(transaction));
+  apply(transaction);
+  return core::ok();
+}
+
+void Flow::apply(const core::Transaction& transaction) {
+  std::vector<std::shared_ptr<Scheduler::Task>> with_work;
+  {
+    std::lock_guard lock(mutex_);
+    for (auto& row : transaction.flows)
+      if (row.id == id_) row_ = row;
+    for (auto& row : transaction.cursors) {
+      if (row.flow != id_) continue;
+      auto& known = cursors_.try_emplace(row.id, Cursor{row}).first->second.row;
+      known.identity = row.identity;
+      known.parked = row.parked;
+    }
+    for (auto& batch : transaction.batches) {
+      if (batch.flow != id_) continue;
+      cache_.push_back(std::make_shared<const core::BatchRow>(batch));
+      cached_bytes_ += batch.bytes;
+    }
+    for (auto& change : transaction.changes) {
+      const auto found = cursors_.find(change.cursor);
+      if (found == cursors_.end()) continue;
+      auto& [row, task, next] = found->second;
+      row.counts += change.added;
+      if (change.progress) row.progress = *change.progress, next = Progress::decode_next(row.progress);
+      if (change.end > row.end && task) with_work.push_back(task);
+      row.end = std::max(row.end, change.end);
+    }
+    evict_cached_batches();
+    ++version_;
+  }
+  for (auto& task : with_work) task->wake();
+  notify();
+}
+
+void Flow::evict_cached_batches() {
+  while (!cache_.empty()) {
+    const auto& oldest = *cache_.front();
+    const bool unread = std::any_of(oldest.targets.begin(), oldest.targets.end(), [&](auto target) { return cursors_.at(target).next < oldest.end; });
+    if (unread && cached_bytes_ <= kMaxCachedBytes && cache_.size() <= kMaxCachedBatches) return;
+    cached_bytes_ -= oldest.bytes;
+    cache_.pop_front();
+  }
+}
+
+Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) const {
+  if (std::lock_guard lock(mutex_); !cache_.empty() && cache_.front()->first <= offset && offset < cache_.back()->end)
+    return *std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
+  FLEXI_TRY(auto stored, environment_.journal.read(id_, offset));
+  return stored ? std::make_shared<const core::BatchRow>(std::move(*stored)) : nullptr;
+}
+
+void Flow::subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task) {
+  std::lock_guard lock(mutex_);
+  cursors_.at(cursor).task = std::move(task);
+}
+
+bool Flow::wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const {
+  std::unique_lock lock(wait_mutex_);
+  return changed_.wait_for(lock, timeout, ready);
+}
+
+void Flow::notify() const {
+  { std::lock_guard lock(wait_mutex_); }  // a waiter is now either before its check or asleep
+  changed_.notify_all();
+}
+
+}  // namespace flexi::pipeline

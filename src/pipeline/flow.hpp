@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+#include "pipeline/environment.hpp"
+#include "pipeline/status.hpp"
+#include "pipeline/waiters.hpp"
+
+namespace flexi::pipeline {
+
+using Targets = std::vector<core::RowId>;
+
+/// A batch is closed when it reaches either limit.
+inline constexpr std::size_t kMaxBatchRecords = 16'384, kMaxBatchBytes = 1 << 20;
+/// Between attempts to use a journal that fails, for example because the disk is full.
+inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono::milliseconds(50), .longest = std::chrono::seconds(2)};
+
+/// The committed state of one action, mirrored in memory and shared by its writer, sources and senders. It changes only by transactions.
+/// Lifetime/threads: any thread
+class Flow {
+ public:
+  Flow(const Environment& environment, core::FlowRow row);
+
+  const Environment& environment() const { return environment_; }
+  core::RowId id() const { return id_; }
+  core::FlowRow row() const;
+  std::vector<core::CursorRow> cursors() const;
+  core::CursorRow cursor(core::RowId cursor) const;
+  core::Offset cursor_end(core::RowId cursor) const;
+  /// The cursors that are not parked.
+  Targets active_cursors() const;
+  /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.
+  QuotaStatus quota() const;
+  /// Counts records that wait for a commit towards the quota; negative numbers release them.
+  void reserve(std::int64_t messages, std::int64_t bytes) { reserved_messages_ += messages, reserved_bytes_ += bytes; }
+  /// Increases with every transaction.
+  std::uint64_t version() const { return version_; }
+
+  /// Held while building and committing a transaction that appends, trims, releases held rows or changes cursors' identities.
+  /// A sender commits its own progress without it.
+  [[nodiscard]] std::unique_lock<std::mutex> lock_writes() { return std::unique_lock(write_mutex_); }
+  core::Result<void> commit(const core::Transaction& transaction);
+  /// Takes over this flow's part of a committed transaction, and wakes those whom it concerns.
+  void apply(const core::Transaction& transaction);
+
+  /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is none
+  core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
+
+  /// @param task woken when records are appended for the cursor; null: none
+  void subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task);
+  /// Blocks until `ready` is true, which is checked after every transaction and notify(). @return its last result
+  bool wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const;
+  void notify() const;
+
+  Waiters& waiters() { return waiters_; }
+
+ private:
+  struct Cursor {
+    core::CursorRow row;
+    std::shared_ptr<Scheduler::Task> task{};
+    core::Offset next = 0;
+  };
+  void evict_cached_batches();
+
+  const Environment& environment_;
+  const core::RowId id_;
+  std::mutex write_mutex_;
+  Waiters waiters_;
+  std::atomic<std::int64_t> reserved_messages_ = 0, reserved_bytes_ = 0;
+  std::atomic<std::uint64_t> version_ = 0;
+
+  mutable std::mutex mutex_;  ///< the next four members
+  core::FlowRow row_;
+  std::map<core::RowId, Cursor> cursors_;
+  std::deque<std::shared_ptr<const core::BatchRow>> cache_;  ///< the newest batches
+  std::int64_t cached_bytes_ = 0;
+
+  mutable std::mutex wait_mutex_;
+  mutable std::condition_variable changed_;
+};
+
+}  // namespace flexi::pipeline

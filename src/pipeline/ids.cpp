@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/ids.hpp"
+
+#include <openssl/evp.h>
+#include <xxhash.h>
+
+#include <array>
+#include <span>
+
+#include "core/timestamp.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/murmur.hpp"
+
+namespace flexi::pipeline {
+
+namespace {
+
+std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed) { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
+
+}  // namespace
+
+std::uint64_t partition_base(std::string_view id_seed, std::string_view partition) { return hash_bytes(partition, hash_bytes(id_seed, 0)); }
+
+core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const core::Record& record) {
+  // Each field changes the seed by its own number, so the same bytes in another field give another checksum.
+  auto checksum = record.value ? hash_bytes(*record.value, base) : base;
+  if (record.key) checksum = hash_bytes(*record.key, checksum + 1);
+  if (!record.content_type.empty()) checksum = hash_bytes(record.content_type, checksum + 2);
+  if (!record.headers.empty()) checksum = hash_bytes(record.headers.encoded, checksum + 3);
+  if (record.event_time != core::Timestamp{}) checksum += static_cast<std::uint64_t>(core::to_unix_micros(record.event_time));
+  return {base + sequence, checksum};
+}
+
+std::string digest_id(std::initializer_list<std::string_view> parts) {
+  static EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // looking it up costs more than a short digest
+  std::string input;
+  for (auto part : parts) input.append(std::to_string(part.size())).append(":").append(part);
+  std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
+  if (!EVP_Digest(input.data(), input.size(), digest.data(), nullptr, sha256, nullptr)) throw std::runtime_error("OpenSSL cannot compute SHA-256");
+  return runtime::to_hex(std::span(digest).first(16));
+}
+
+std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin, const core::Record& record) {
+  auto id = digest_id({action, source, origin.dedup_key, drivers::wire::digest_text_of(record)});
+  if (origin.sequence != 0) core::PositionId{origin.sequence, core::PositionId::parse(id)->checksum}.write(id.data());
+  return id;
+}
+
+std::string id_field_text(const core::Record& record, std::string_view field) {
+  for (const auto& header : record.headers)
+    if (header.name == field) return std::string(header.value.value_or(""));
+  const auto value = record.value_bytes();
+  if (value.find('{') == value.npos || !runtime::is_json(value)) return {};
+  auto text = runtime::text_of_field(value, field);
+  return text == "\"\"" || text == "null" ? std::string() : text;
+}
+
+std::uint64_t payload_digest(const core::Record& record) { return record.value ? runtime::murmur64(*record.value) : 1; }
+
+std::uint64_t payload_digest(const core::Json& payload) { return runtime::murmur64(runtime::text_to_compare(payload)); }
+
+}  // namespace flexi::pipeline

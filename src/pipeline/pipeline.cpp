@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/pipeline.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "pipeline/ids.hpp"
+#include "pipeline/pipeline_impl.hpp"
+#include "runtime/async/completion.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+namespace {
+
+constexpr Retention kRetentionOfRemovedActions{std::chrono::days(7), 1 << 30};
+
+}  // namespace
+
+Flow& Pipeline::Impl::flow(core::RowId id) const {
+  std::shared_lock lock(mutex);
+  return flows.at(id)->flow;
+}
+
+std::vector<core::CursorRow> Pipeline::Impl::all_cursors() const {
+  std::shared_lock lock(mutex);
+  std::vector<core::CursorRow> all;
+  for (const auto& [id, running] : flows)
+    for (auto& cursor : running->flow.cursors()) all.push_back(std::move(cursor));
+  return all;
+}
+
+void Pipeline::Impl::apply(const core::Transaction& changes) {
+  for (std::unique_lock lock(mutex); const auto& row : changes.flows)
+    if (!flows.contains(row.id)) flows[row.id] = std::make_unique<RunningFlow>(environment, metrics, row);
+  for (const auto& [id, running] : flows) running->flow.apply(changes);
+}
+
+void Pipeline::Impl::stop_readers_missing_from(const std::vector<FlowSpec>& wanted) {
+  std::vector<std::unique_ptr<SourceReader>> stopping;  // destroyed after the lock is released
+  std::unique_lock lock(mutex);
+  for (auto& [id, reader] : readers) {
+    const auto is_same = [&running = reader->spec()](const SourceSpec& spec) { return spec.identity == running.identity && spec.settings == running.settings; };
+    const auto keeps_it = [&](const FlowSpec& action) {
+      const auto is_before = [&action](const FlowSpec& old) { return old.action == action.action && old.renamed_from == action.renamed_from; };
+      return std::any_of(action.sources.begin(), action.sources.end(), is_same) && std::any_of(specs.begin(), specs.end(), is_before);
+    };
+    if (std::none_of(wanted.begin(), wanted.end(), keeps_it)) stopping.emplace_back(std::move(reader))->request_stop();
+  }
+  std::erase_if(readers, [](auto& entry) { return !entry.second; });
+}
+
+Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec> wanted, const SourceChoices& choices) {
+  if (stopped) return core::unavailable("the service is stopping");
+  stop_readers_missing_from(wanted);  // first, so that a changed source resumes from its final checkpoint
+
+  std::vector<std::unique_lock<std::mutex>> write_locks;
+  for (const auto& [id, running] : flows) write_locks.push_back(running->flow.lock_writes());
+  FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices));
+  if (const auto& changes = plan.changes; !changes.flows.empty() || !changes.cursors.empty() || !changes.sources.empty()) {
+    FLEXI_TRY(environment.journal.commit(changes));
+    apply(changes);
+  }
+  specs = std::move(wanted);
+  configure_writers(plan);
+  start_tasks(plan);
+  for (const auto& note : plan.notes) environment.log.warning("the flows have changed", {{"note", note}});
+  return std::move(plan.notes);
+}
+
+void Pipeline::Impl::configure_writers(const Reconciliation& plan) {
+  for (const auto& [id, running] : flows) {
+    const auto action = std::find_if(plan.actions.begin(), plan.actions.end(), [id = id](auto& planned) { return planned.flow == id; });
+    if (action == plan.actions.end()) {
+      if (running->flow.row().bytes > 0) running->writer.configure(kRetentionOfRemovedActions, {});
+      continue;
+    }
+    const auto& spec = specs[action - plan.actions.begin()];
+    WriteThrough::Queues queues;
+    for (std::size_t i = 0; spec.write_through && i < spec.destinations.size(); ++i) queues.emplace(action->cursors[i], spec.destinations[i]);
+    running->writer.configure(spec.retention, std::move(queues));
+  }
+}
+
+void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
+  std::unique_lock lock(mutex);
+  configured.clear();
+  waiting_sources.clear();
+  std::set<core::RowId> active;
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    const auto& spec = specs[i];
+    const auto& action = plan.actions[i];
+    auto& running = *(configured[spec.action] = flows.at(action.flow).get());
+    for (std::size_t j = 0; j < spec.destinations.size(); ++j) {
+      const auto cursor = *active.insert(action.cursors[j]).first;
+      auto& sender = senders[cursor];
+      if (!sender) sender = std::make_unique<Sender>(running.flow, metrics, cursor, epoch + "-" + std::to_string(cursor));
+      sender->set_destination(spec.destinations[j]);
+    }
+    for (std::size_t j = 0; j < spec.sources.size(); ++j) {
+      const auto& [row, waiting] = action.sources[j];
+      const auto& source = spec.sources[j];
+      if (!waiting.empty()) waiting_sources.push_back({spec.action, source.identity.display, source.identity.label, SourceStatus::State::waiting, waiting});
+      else if (!readers.contains(row.id)) readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through);
+    }
+  }
+  for (const auto& [cursor, sender] : senders)
+    if (!active.contains(cursor)) sender->set_destination({});
+  for (const auto& [id, reader] : readers)
+    if (reading) reader->start();
+}
+
+void Pipeline::Impl::remove_sender(core::RowId cursor) {
+  std::unique_lock lock(mutex);
+  const auto removed = senders.extract(cursor);
+  lock.unlock();  // its destructor waits for the current batch
+}
+
+Pipeline::Pipeline(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Pipeline::~Pipeline() { stop({}); }
+
+Result<std::unique_ptr<Pipeline>> Pipeline::open(Environment environment) {
+  FLEXI_TRY(auto stored, environment.journal.load());
+  auto impl = std::make_unique<Impl>(environment);
+  impl->epoch = std::move(stored.epoch);
+  impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors)});
+  return std::unique_ptr<Pipeline>(new Pipeline(std::move(impl)));
+}
+
+Result<std::vector<std::string>> Pipeline::configure(std::vector<FlowSpec> flows) {
+  std::lock_guard lock(impl_->administration);
+  auto notes = impl_->configure(std::move(flows), {});
+  if (!notes && !impl_->specs.empty()) (void)impl_->configure(impl_->specs, {});  // restarts the sources that were stopped for nothing
+  return notes;
+}
+
+Result<void> Pipeline::resume_source(const std::string& label, const std::string& from_label) {
+  std::lock_guard lock(impl_->administration);
+  std::string labels;
+  for (const auto& source : impl_->waiting_sources) labels += (labels.empty() ? "" : ", ") + source.label;
+  if (std::none_of(impl_->waiting_sources.begin(), impl_->waiting_sources.end(), [&label](auto& source) { return source.label == label; }))
+    return core::not_found(label + " is not a waiting source; " + (labels.empty() ? "no source is waiting" : "these are waiting: " + labels));
+  FLEXI_TRY(impl_->configure(impl_->specs, {{label, from_label}}));
+  return core::ok();
+}
+
+void Pipeline::start_sources() {
+  std::lock_guard lock(impl_->administration);
+  impl_->reading = true;
+  for (const auto& [id, reader] : impl_->readers) reader->start();
+}
+
+void Pipeline::stop_sources() {
+  std::lock_guard lock(impl_->administration);
+  if (std::exchange(impl_->stopped, true)) return;
+  for (const auto& [id, reader] : impl_->readers) reader->request_stop();
+  for (const auto& [id, reader] : impl_->readers) reader->stop();
+}
+
+void Pipeline::stop(std::chrono::milliseconds grace) {
+  const auto until = core::CallContext::with_timeout(grace);
+  stop_sources();
+  std::lock_guard lock(impl_->administration);
+  impl_->specs.clear();
+  for (const auto& [cursor, sender] : impl_->senders) sender->set_destination({});
+  for (const auto& cursor : impl_->all_cursors()) {
+    const auto sender = impl_->senders.find(cursor.id);
+    if (sender == impl_->senders.end()) continue;
+    if (!until.expired()) impl_->flow(cursor.flow).wait(until.remaining(), [&sender] { return !sender->second->has_requests_in_flight(); });
+    impl_->remove_sender(cursor.id);
+  }
+  for (const auto& [id, running] : impl_->flows) running->writer.stop();
+}
+
+void Pipeline::publish(core::Request request, const core::CallContext& context, RequestTarget::Done done) {
+  const auto* payload = request.payload.get_if<core::Json>();
+  if (!payload || !runtime::is_utf8(payload->text)) return done(core::invalid_argument("the payload of " + request.action + " must be JSON in UTF-8"));
+  if (context.expired()) return done(runtime::cancelled_error(core::Sent::no));
+  if (request.id.empty()) request.id = core::MessageId::generate();
+
+  const auto now = impl_->environment.scheduler.now();
+  const auto traceparent = context.trace.to_traceparent();
+  const core::Entry entry{
+      .record = {.value = payload->text},
+      .text_id = request.id.str(),
+      .id_from_caller = request.id_from_caller,
+      .is_payload = true,
+      .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
+      .expires_at = request.ack == core::Ack::stored ? now + std::min(context.remaining(), impl_->environment.limits.max_wait) : core::Timestamp{},
+      .traceparent = traceparent,
+      .caller = context.caller,
+      .hops = context.hops};
+  CallerMessage message{entry.encode(), payload_digest(*payload), request.deliver_at, done};
+  std::shared_lock lock(impl_->mutex);
+  const auto running = impl_->configured.find(request.action);
+  if (running == impl_->configured.end()) return done(core::unavailable("nothing takes messages of " + request.action + " any more"));
+  if (const auto queued = running->second->writer.publish(std::move(message)); !queued) done(queued.error());
+}
+
+Status Pipeline::status() const {
+  std::shared_lock lock(impl_->mutex);
+  Status status;
+  // Sources first: if one has ended, the counts below include all of its records.
+  for (const auto& [id, reader] : impl_->readers) status.sources.push_back(reader->status());
+  status.sources.insert(status.sources.end(), impl_->waiting_sources.begin(), impl_->waiting_sources.end());
+  for (const auto& [id, running] : impl_->flows) {
+    const auto action = running->flow.row().action;
+    for (const auto& cursor : running->flow.cursors()) {
+      auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display, cursor.identity.label, cursor.parked});
+      destination.counts = cursor.counts;
+      if (const auto sender = impl_->senders.find(cursor.id); sender != impl_->senders.end()) sender->second->describe(destination);
+    }
+  }
+  for (const auto& [action, running] : impl_->configured) status.quotas.push_back(running->flow.quota());
+  return status;
+}
+
+core::Account Pipeline::account() const {
+  core::Account account{"journal-" + impl_->epoch, {}};
+  for (const auto& cursor : impl_->all_cursors()) {
+    const auto& counts = cursor.counts;
+    core::LedgerLine line{
+        .action = cursor.identity.label,
+        .way = std::string(core::to_string(core::Via::amqp)),
+        .accepted = counts.accepted,
+        .stored = counts.delivered + counts.filtered,
+        .dead_lettered = counts.dead,
+        .discarded = counts.discarded,
+        .expired = counts.expired,
+        .in_flight = counts.pending + counts.delayed,
+        .duplicates = counts.duplicates,
+        .redelivered = counts.redelivered,
+        .filtered = counts.filtered};
+    if (!line.empty()) account.lines.push_back(std::move(line));
+  }
+  return account;
+}
+
+Result<std::vector<core::Receipt>> Pipeline::find_receipts(const core::MessageId& id) {
+  auto& journal = impl_->environment.journal;
+  const std::string_view text = id.str();
+  FLEXI_TRY(const auto held, journal.find_held(text));
+  FLEXI_TRY(const auto keys, journal.find_keys(0, {&text, 1}));
+  std::vector<core::SpanRow> spans;
+  if (const auto position_id = core::PositionId::parse(text)) {
+    FLEXI_TRY(spans, journal.find_spans(position_id->position));
+  }
+  std::set<core::RowId> flows;
+  for (const auto& row : held) flows.insert(row.flow);
+  for (const auto& row : keys) flows.insert(row.flow);
+  for (const auto& row : spans) flows.insert(row.flow);
+
+  std::vector<core::Receipt> all;
+  for (const auto flow : flows) {
+    FLEXI_TRY(const auto receipts, find_flow_receipts(impl_->flow(flow), id, spans));
+    all.insert(all.end(), receipts.begin(), receipts.end());
+  }
+  return all;
+}
+
+}  // namespace flexi::pipeline

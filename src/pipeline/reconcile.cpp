@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/reconcile.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+using core::EndpointIdentity;
+using core::Result;
+
+namespace {
+
+/// The release before the journal remembered this many ids.
+constexpr std::int64_t kDigestIdsAfterUpgrade = 1'000'000;
+
+/// For a command that the operator can paste into a shell.
+std::string shell_quoted(std::string_view text) {
+  std::string quoted = "'";
+  for (const char c : text) c == '\'' ? quoted += "'\\''" : quoted += c;
+  return quoted + "'";
+}
+
+bool answers_to(const EndpointIdentity& stored, const std::string& text) {
+  return !text.empty() && (text == stored.name || text == stored.address || text == stored.display || text == stored.plain_display || text == stored.label);
+}
+
+class Reconciler {
+ public:
+  Reconciler(core::Journal& journal, core::Journal::Snapshot stored, const SourceChoices& choices)
+      : journal_(journal), stored_(std::move(stored)), choices_(choices) {
+    for (const auto& row : stored_.flows) last_id_ = std::max(last_id_, row.id);
+    for (const auto& row : stored_.cursors) last_id_ = std::max(last_id_, row.id);
+    for (const auto& row : stored_.sources) last_id_ = std::max(last_id_, row.id);
+  }
+
+  Result<Reconciliation> run(const std::vector<FlowSpec>& specs) {
+    for (const auto& spec : specs) configured_.insert(spec.action);
+    std::vector<std::vector<const core::SourceRow*>> sources;
+    for (const auto& spec : specs) {
+      const auto flow = match_flow(spec);
+      result_.actions.push_back({flow.id, match_cursors(spec, flow)});
+      sources.push_back(match_endpoints(spec.sources, stored_.sources, flow.id));
+    }
+    // State moves between actions only after every action has claimed its own.
+    for (std::size_t i = 0; i < specs.size(); ++i) match_moved_sources(specs[i], sources[i]);
+    for (std::size_t i = 0; i < specs.size(); ++i)
+      for (std::size_t j = 0; j < sources[i].size(); ++j) {
+        FLEXI_TRY(auto source, resolve_source(specs[i], specs[i].sources[j], result_.actions[i].flow, sources[i][j]));
+        result_.actions[i].sources.push_back(std::move(source));
+      }
+    retire_unclaimed();
+    return std::move(result_);
+  }
+
+ private:
+  core::FlowRow* find_flow(const std::string& action) {
+    const auto found = std::find_if(stored_.flows.begin(), stored_.flows.end(), [&action](auto& row) { return row.action == action; });
+    return action.empty() || found == stored_.flows.end() ? nullptr : &*found;
+  }
+
+  core::FlowRow* former_flow(const FlowSpec& spec) { return configured_.contains(spec.renamed_from) ? nullptr : find_flow(spec.renamed_from); }
+
+  core::FlowRow match_flow(const FlowSpec& spec) {
+    auto *own = find_flow(spec.action), *former = former_flow(spec);
+    if (former && (!own || own->end == 0)) {
+      // `renamed_from` may have been added after a first start under the new name, which left an unused flow.
+      if (own) own->action.clear(), result_.changes.flows.push_back(*own);
+      former->action = spec.action;
+      return result_.changes.flows.emplace_back(*former);
+    }
+    return own ? *own : result_.changes.flows.emplace_back(core::FlowRow{++last_id_, spec.action, spec.action});
+  }
+
+  /// Gives each spec without a match the newest unclaimed row that fits.
+  template <class Spec, class Row>
+  void claim(const std::vector<Spec>& specs, const std::vector<Row>& rows, std::vector<const Row*>& matches, auto fits) {
+    for (std::size_t i = 0; i < specs.size(); ++i)
+      for (auto row = rows.rbegin(); !matches[i] && row != rows.rend(); ++row)
+        if (!claimed_.contains(row->id) && fits(specs[i], *row)) matches[i] = &*row, claimed_.insert(row->id);
+  }
+
+  template <class Spec, class Row>
+  std::vector<const Row*> match_endpoints(const std::vector<Spec>& specs, const std::vector<Row>& rows, core::RowId flow, std::vector<const Row*> matches = {}) {
+    matches.resize(specs.size());
+    const auto by = [&](auto fits) { claim(specs, rows, matches, [&](auto& spec, auto& row) { return row.flow == flow && fits(spec, row.identity); }); };
+    by([](auto& spec, auto& stored) { return stored.name == spec.identity.name && (!stored.name.empty() || stored.address == spec.identity.address); });
+    by([](auto& spec, auto& stored) { return answers_to(stored, spec.renamed_from); });
+    by([](auto& spec, auto& stored) { return stored.address == spec.identity.address; });
+    return matches;
+  }
+
+  std::vector<core::RowId> match_cursors(const FlowSpec& spec, const core::FlowRow& flow) {
+    const auto& destinations = spec.destinations;
+    auto matches = match_endpoints(destinations, stored_.cursors, flow.id);
+    const auto is_only = [&destinations](std::string EndpointIdentity::*field, const EndpointIdentity& identity) {
+      return std::count_if(destinations.begin(), destinations.end(), [&](auto& other) { return other.identity.*field == identity.*field; }) == 1;
+    };
+    // Imported from the request queue, which stored only the label. If two destinations fit that, the operator must choose.
+    claim(destinations, stored_.cursors, matches, [&](auto& destination, auto& row) {
+      const auto& identity = destination.identity;
+      const bool same = row.identity.label == identity.plain_label || row.identity.display == identity.plain_display;
+      return row.flow == flow.id && row.identity.address.empty() && same && is_only(&EndpointIdentity::plain_label, identity);
+    });
+    // A rotated token in a webhook's query.
+    claim(destinations, stored_.cursors, matches, [&](auto& destination, auto& row) {
+      const auto& identity = destination.identity;
+      const auto has_base = [&](auto& other) { return other.flow == flow.id && !other.parked && other.identity.base == identity.base; };
+      return has_base(row) && row.identity.name.empty() && is_only(&EndpointIdentity::base, identity) &&
+             std::count_if(stored_.cursors.begin(), stored_.cursors.end(), has_base) == 1;
+    });
+
+    std::vector<core::RowId> cursors;
+    for (std::size_t i = 0; i < destinations.size(); ++i) {
+      const auto& identity = destinations[i].identity;
+      const auto* row = matches[i];
+      cursors.push_back(row ? row->id : ++last_id_);
+      if (!row || row->parked || row->identity != identity)
+        result_.changes.cursors.push_back({cursors.back(), flow.id, identity, false, Progress{.next = flow.end}.encode()});
+      if (row && !row->identity.address.empty() && row->identity.address != identity.address)
+        result_.notes.push_back(identity.label + ": its " + (row->identity.base == identity.base ? "query" : "address") + " has changed, and its backlog of " +
+                                std::to_string(row->counts.pending + row->counts.delayed) + " follows it");
+    }
+    return cursors;
+  }
+
+  void match_moved_sources(const FlowSpec& spec, std::vector<const core::SourceRow*>& matches) {
+    claim(spec.sources, stored_.sources, matches, [this](auto& source, auto& row) {
+      const auto choice = choices_.find(source.identity.label);
+      return row.identity.kind == source.identity.kind && row.identity.label == (choice == choices_.end() ? source.renamed_from : choice->second);
+    });
+    if (const auto* former = former_flow(spec)) matches = match_endpoints(spec.sources, stored_.sources, former->id, std::move(matches));
+  }
+
+  Result<Reconciliation::Source> resolve_source(const FlowSpec& action, const SourceSpec& spec, core::RowId flow, const core::SourceRow* match) {
+    const auto& identity = spec.identity;
+    if (match) {
+      auto row = *match;
+      if (row.identity.kind != identity.kind) row.checkpoint.clear();
+      row.flow = flow, row.identity = identity, row.retired = false;
+      if (row != *match) result_.changes.sources.push_back(row);
+      return Reconciliation::Source{std::move(row)};
+    }
+    const auto choice = choices_.find(identity.label);
+    const bool chosen = choice != choices_.end();
+    if (chosen && !choice->second.empty())
+      return core::not_found(choice->second + " is not a former source of the same kind; " + identity.label + " " + waiting_reason(identity));
+    if (auto reason = chosen ? "" : waiting_reason(identity); !reason.empty()) {
+      result_.notes.push_back(identity.label + " " + reason);
+      return Reconciliation::Source{.waiting = std::move(reason)};
+    }
+
+    core::SourceRow row{.id = ++last_id_,
+                        .flow = flow,
+                        .identity = identity,
+                        .first_action = action.action,
+                        .first_display = identity.plain_display,
+                        .id_seed = action.action + "\n" + identity.address,
+                        .reader = spec.reader(action.action)};
+    for (const auto& name : {action.action, action.renamed_from}) {
+      if (chosen || name.empty() || row.digest_ids_left > 0) break;
+      FLEXI_TRY(const auto former, journal_.find_former_source(name, identity.plain_display));
+      if (former) row.checkpoint = former->checkpoint, row.digest_ids_left = kDigestIdsAfterUpgrade, row.first_action = name, row.reader = spec.reader(name);
+    }
+    return Reconciliation::Source{result_.changes.sources.emplace_back(std::move(row))};
+  }
+
+  /// Empty unless a source of this kind has disappeared, which may be the same one under another spelling.
+  std::string waiting_reason(const EndpointIdentity& identity) {
+    const auto command = "`flexiconnect sources resume " + shell_quoted(identity.label);
+    std::string labels, commands;
+    for (const auto& row : stored_.sources) {
+      if (claimed_.contains(row.id) || row.retired || row.identity.kind != identity.kind) continue;
+      awaited_.insert(row.id);
+      labels += (labels.empty() ? "" : ", ") + row.identity.label;
+      commands += (commands.empty() ? "" : " or ") + command + " --from " + shell_quoted(row.identity.label) + "`";
+    }
+    if (labels.empty()) return {};
+    return "is waiting, because it may be the removed " + labels +
+           " and would then deliver its messages again. To continue from the old position, set renamed_from or run " + commands + "; to start afresh, run " +
+           command + " --fresh`";
+  }
+
+  void retire_unclaimed() {
+    for (const auto& row : stored_.sources)
+      if (!claimed_.contains(row.id) && !awaited_.contains(row.id) && !row.retired) result_.changes.sources.emplace_back(row).retired = true;
+    for (const auto& row : stored_.cursors) {
+      if (claimed_.contains(row.id)) continue;
+      if (!row.parked) result_.changes.cursors.emplace_back(row).parked = true;
+      const auto label = shell_quoted(row.identity.label);
+      if (const auto backlog = row.counts.pending + row.counts.delayed; backlog > 0)
+        result_.notes.push_back(row.identity.label + " is no longer a destination, so its backlog of " + std::to_string(backlog) +
+                                " is parked: run `flexiconnect backlog reassign " + label + " DESTINATION` or `flexiconnect backlog discard " + label + "`");
+    }
+  }
+
+  core::Journal& journal_;
+  core::Journal::Snapshot stored_;
+  const SourceChoices& choices_;
+  std::set<std::string> configured_;
+  std::set<core::RowId> claimed_, awaited_;
+  core::RowId last_id_ = 0;
+  Reconciliation result_;
+};
+
+}  // namespace
+
+Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices) {
+  FLEXI_TRY(auto stored, journal.load());
+  return Reconciler(journal, std::move(stored), choices).run(specs);
+}
+
+}  // namespace flexi::pipeline

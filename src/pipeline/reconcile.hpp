@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Decides which stored state belongs to which configured action, source and destination.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/journal.hpp"
+#include "pipeline/spec.hpp"
+
+namespace flexi::pipeline {
+
+struct Reconciliation {
+  struct Source {
+    core::SourceRow row{};
+    std::string waiting{};  ///< why it must not start, and what to do; it then has no row
+  };
+  /// The vectors run parallel to those of the FlowSpec.
+  struct Action {
+    core::RowId flow = 0;
+    std::vector<core::RowId> cursors{};
+    std::vector<Source> sources{};
+  };
+
+  std::vector<Action> actions{};  ///< parallel to the specs
+  core::Transaction changes{};
+  std::vector<std::string> notes{};
+};
+
+/// An operator's decisions: the label of a waiting source, and that of the source it continues, or "" to start afresh.
+using SourceChoices = std::map<std::string, std::string>;
+
+core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices);
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/retention.hpp"
+
+#include <algorithm>
+
+#include "pipeline/appender.hpp"
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+namespace {
+
+// The size of one trimming commit, which other writers of the database wait for.
+constexpr std::size_t kMaxTrimmedRows = 512;
+constexpr std::int64_t kMaxTrimmedBytes = 32 << 20;
+constexpr std::chrono::minutes kFullPurgeInterval{10};
+
+/// The ranges of offsets that no cursor needs, in ascending order.
+std::vector<core::Transaction::Range> finished_ranges(const core::FlowRow& flow, const std::vector<core::CursorRow>& cursors) {
+  std::vector<std::pair<core::Offset, core::Offset>> needed{{flow.end, flow.end}};
+  for (const auto& cursor : cursors) {
+    const auto progress = Progress::decode(cursor.progress);
+    for (const auto& pending : progress.pending) needed.emplace_back(pending.offset, pending.offset + 1);
+    if (progress.next < cursor.end) needed.emplace_back(progress.next, cursor.end);
+  }
+  std::sort(needed.begin(), needed.end());
+  std::vector<core::Transaction::Range> finished;
+  core::Offset from = 0;
+  for (const auto& [first, end] : needed) {
+    if (from < first) finished.push_back({flow.id, from, first});
+    from = std::max(from, end);
+  }
+  return finished;
+}
+
+std::int64_t undelivered_bytes(const std::vector<core::CursorRow>& cursors) {
+  std::int64_t active = 0, parked = 0;
+  for (const auto& cursor : cursors) {
+    auto& largest = cursor.parked ? parked : active;
+    largest = std::max(largest, cursor.counts.pending_bytes);
+  }
+  return active + parked;
+}
+
+}  // namespace
+
+/// Age counts from the delivery, so that the receipts of a long backlog do not vanish as it drains.
+Result<bool> Trimmer::is_older_than(const core::BatchRow& batch, core::Timestamp time) const {
+  if (batch.appended_at > time) return false;
+  for (const auto cursor : batch.targets) {
+    FLEXI_TRY(const auto delivery, flow_.environment().journal.find_delivery(flow_.id(), cursor, batch.end - 1));
+    if (delivery && delivery->at > time) return false;
+  }
+  return true;
+}
+
+Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction, std::vector<Range>& empty) const {
+  const auto cursors = flow_.cursors();
+  auto& flow = transaction.flows.emplace_back(flow_.row());
+  const auto allowed_bytes = retention.age.count() == 0 ? 0 : undelivered_bytes(cursors) + retention.max_bytes;
+  const auto stop_at_bytes = flow.bytes - kMaxTrimmedBytes;
+  for (const auto& finished : finished_ranges(flow, cursors)) {
+    FLEXI_TRY(const auto batches,
+              flow_.environment().journal.list_batches(flow.id, finished.first, std::min<std::size_t>(kMaxTrimmedRows + 2, finished.end - finished.first)));
+    auto& range = empty.emplace_back(finished);
+    for (const auto& batch : batches) {
+      if (batch.first < finished.first) {
+        range.first = batch.end;
+        continue;
+      }
+      range.end = std::min(finished.end, batch.first);
+      if (batch.end > finished.end) break;
+      if (transaction.trimmed.size() == kMaxTrimmedRows || flow.bytes <= stop_at_bytes) return true;
+      if (flow.bytes <= allowed_bytes) {
+        FLEXI_TRY(const bool old, is_older_than(batch, now - retention.age));
+        if (!old) return false;
+      }
+      transaction.trimmed.push_back({flow.id, batch.first, batch.end});
+      flow.bytes -= batch.bytes;
+      range.end = finished.end;
+    }
+  }
+  return false;
+}
+
+Result<bool> Trimmer::trim(const Retention& retention) {
+  const auto& environment = flow_.environment();
+  const auto now = environment.scheduler.now();
+  core::Transaction transaction;
+  std::vector<Range> empty;
+  FLEXI_TRY(const bool more_batches, stage_batches(retention, now, transaction, empty));
+  for (const auto& cursor : flow_.cursors()) {
+    if (cursor.counts.discarded == 0) continue;
+    const auto before = now - std::max(retention.age, environment.limits.keep_ids);
+    FLEXI_TRY(const auto rows,
+              environment.journal.list_held({.state = core::HeldRow::State::discarded, .cursor = cursor.id, .before = {before, 0}, .limit = kMaxTrimmedRows}));
+    for (const auto& row : rows) release(transaction, row);
+  }
+  if (!transaction.trimmed.empty() || !transaction.released.empty()) {
+    FLEXI_TRY(flow_.commit(transaction));
+  }
+  FLEXI_TRY(const bool more_keys, purge(empty, now));
+  return more_batches || more_keys || transaction.released.size() >= kMaxTrimmedRows;
+}
+
+Result<bool> Trimmer::purge(const std::vector<Range>& empty, core::Timestamp now) {
+  if (now >= next_full_purge_) purged_to_ = 0, next_full_purge_ = now + kFullPurgeInterval;
+  const auto& limits = flow_.environment().limits;
+  const auto end = flow_.row().end;
+  const auto below = end - std::min<core::Offset>(end, limits.max_kept_ids);
+  for (auto range : empty) {
+    range.first = std::max(range.first, purged_to_);
+    if (range.first >= range.end) continue;
+    FLEXI_TRY(purged_to_, flow_.environment().journal.purge(range, now - limits.keep_ids, below));
+    if (purged_to_ < range.end) return purged_to_ - range.first >= kMaxTrimmedRows;
+  }
+  return false;
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "pipeline/flow.hpp"
+
+namespace flexi::pipeline {
+
+/// Deletes a flow's delivered history once it is too old or too large. It never deletes a batch that has an unfinished record, but does
+/// delete later ones, so a parked backlog or one failing record does not make the journal grow.
+/// Lifetime/threads: used under the flow's write lock
+class Trimmer {
+ public:
+  explicit Trimmer(Flow& flow) : flow_(flow) {}
+
+  /// Does a bounded amount of work. @return whether more is left
+  core::Result<bool> trim(const Retention& retention);
+
+ private:
+  using Range = core::Transaction::Range;
+  core::Result<bool> is_older_than(const core::BatchRow& batch, core::Timestamp time) const;
+  /// @param empty receives the ranges that have no batches once the transaction is committed
+  core::Result<bool> stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction, std::vector<Range>& empty) const;
+  core::Result<bool> purge(const std::vector<Range>& empty, core::Timestamp now);
+
+  Flow& flow_;
+  /// Keys of held records stay. They are revisited only now and then, when `purged_to_` is reset.
+  core::Offset purged_to_ = 0;
+  core::Timestamp next_full_purge_{};
+};
+
+}  // namespace flexi::pipeline

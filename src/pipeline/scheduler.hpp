@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "core/request.hpp"
+
+namespace flexi::pipeline {
+
+/// Runs the pipeline's tasks and supplies time and randomness, so that a simulation can replace all three.
+class Scheduler {
+ public:
+  /// Does one unit of work, and may block. @return when to run it next
+  using Step = std::function<core::Timestamp()>;
+  static constexpr core::Timestamp kAgain{}, kWhenWoken = core::Timestamp::max();
+
+  /// Runs a step repeatedly, never concurrently with itself, from the first wake() on.
+  class Task {
+   public:
+    virtual ~Task() = default;
+    /// Runs the step as soon as possible. Any thread, also after stop().
+    virtual void wake() = 0;
+    /// Waits for a running step; no other follows. The destructor does the same.
+    virtual void stop() = 0;
+  };
+
+  virtual ~Scheduler() = default;
+  /// @param name a literal of at most 15 characters, for debuggers and profilers
+  virtual std::unique_ptr<Task> create_task(const char* name, Step step) = 0;
+  virtual core::Timestamp now() const = 0;
+  virtual std::uint64_t random() = 0;
+};
+
+/// One thread per task, so that a blocked connector delays no other.
+std::unique_ptr<Scheduler> make_thread_scheduler();
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/sender.hpp"
+
+#include <algorithm>
+
+#include "runtime/async/completion.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+using core::Timestamp;
+
+namespace {
+
+/// Failed attempts alone are saved at most this often, because an outage produces thousands.
+constexpr std::chrono::milliseconds kFailureCommitInterval{500};
+
+}  // namespace
+
+Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer)
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), cursor_(cursor), writer_(std::move(writer)), window_(flow, cursor),
+      guard_(window_.progress().crash, environment_.limits.delivery_limit), task_(environment_.scheduler.create_task("sender", [this] { return step(); })) {
+  flow_.subscribe(cursor_, task_);
+}
+
+Sender::~Sender() {
+  flow_.subscribe(cursor_, nullptr);
+  task_->stop();
+  collect_answers();
+  if (guard_.disarm() || commit_at_ != Timestamp::max()) (void)commit();  // a failure is like a crash
+}
+
+void Sender::set_destination(std::optional<DestinationSpec> destination) {
+  {
+    std::lock_guard lock(mutex_);
+    next_destination_ = std::move(destination);
+    destination_changed_ = true;
+  }
+  task_->wake();
+}
+
+void Sender::describe(DestinationStatus& status) const {
+  status.delivered = delivered_;
+  if (status.parked || status.counts.pending == 0) return;
+  status.oldest = oldest_;
+  std::lock_guard lock(mutex_);
+  status.failure = failure_;
+}
+
+Timestamp Sender::step() {
+  const auto next = work();
+  if (next) return std::min(next.value(), commit_at_);
+  const auto& error = next.error();
+  environment_.log.write(journal_failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "delivery progress cannot be saved",
+                         {{"action", flow_.cursor(cursor_).identity.label}, {"because", error.message}, {"detail", error.detail}});
+  std::lock_guard lock(mutex_);
+  failure_ = error.message;
+  return environment_.scheduler.now() + kJournalBackoff.delay(++journal_failures_);
+}
+
+Result<Timestamp> Sender::work() {
+  collect_answers();
+  if (commit_at_ <= environment_.scheduler.now()) {
+    FLEXI_TRY(commit());
+  }
+  adopt_destination();
+  if (!destination_) return Scheduler::kWhenWoken;
+  return destination_->ordered ? send_batch() : send_requests();
+}
+
+void Sender::adopt_destination() {
+  std::unique_lock lock(mutex_);
+  if (!std::exchange(destination_changed_, false)) return;
+  const auto former = std::exchange(destination_, std::exchange(next_destination_, {}));
+  const bool same = former && destination_ && former->ordered == destination_->ordered && former->requests == destination_->requests;
+  if (!same) failure_.clear();
+  lock.unlock();
+
+  action_ = flow_.row().action;
+  if (destination_) retry_ = destination_->retry;
+  if (destination_ && destination_->shape)
+    filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", action_}});
+  if (same) return;
+  resumed_ = false;
+  destination_failures_ = 0;
+  retry_at_ = {};
+  flow_.waiters().set_outage({});
+  for (auto& item : window_.items())
+    if (item.failures && destination_) item.failures->retry_at = {};
+}
+
+Result<void> Sender::commit() {
+  core::Transaction transaction;
+  window_.stage(transaction);
+  auto& counts = transaction.change(cursor_).added;
+  counts.redelivered = redelivered_;
+  FLEXI_TRY(flow_.commit(transaction));
+  window_.committed();
+  metrics_.count(transaction, flow_);
+  delivered_ += static_cast<std::uint64_t>(counts.delivered);
+  redelivered_ = journal_failures_ = 0;
+  committed_at_ = environment_.scheduler.now();
+  commit_at_ = Timestamp::max();
+  for (const auto& [offset, result] : std::exchange(for_waiters_, {})) flow_.waiters().answer(offset, result);
+  return core::ok();
+}
+
+Result<void> Sender::fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage) {
+  FLEXI_TRY(window_.fill(max_records, max_bytes, storage));
+  if (window_.items().empty()) {
+    oldest_ = retry_at_ = Timestamp{};
+    flow_.waiters().set_outage({});
+  } else {
+    oldest_ = window_.items().front().row->appended_at;
+  }
+  return core::ok();
+}
+
+Result<void> Sender::arm(std::size_t records, core::Offset last) {
+  if (!guard_.arm(records, last)) return core::ok();
+  commit_at_ = Scheduler::kAgain;
+  return commit();
+}
+
+bool Sender::withhold(Item& item, const core::Entry& entry) {
+  if (guard_.is_culprit(item.offset)) {
+    auto& failures = item.edit_failures();
+    failures.reason = "internal: the process died " + std::to_string(guard_.crashes()) + " times while it handled this message";
+    failures.counted += static_cast<std::int64_t>(guard_.crashes());
+    guard_.acquit_all();
+    finish(item, Outcome::dead);
+    return true;
+  }
+  if (entry.expires_at == Timestamp{} || !abandon(item, entry, environment_.scheduler.now())) return false;
+  finish(item, Outcome::expired);
+  for_waiters_.emplace_back(item.offset, runtime::cancelled_error(core::Sent::maybe));
+  return true;
+}
+
+bool Sender::abandon(const Item& item, const core::Entry& entry, Timestamp time) {
+  if (entry.expires_at == Timestamp{} || entry.expires_at > time) return false;
+  const auto writes = flow_.lock_writes();
+  const auto keys = environment_.journal.find_keys(flow_.id(), {&entry.text_id, 1});
+  const auto is_wanted = [&](const core::KeyRow& key) { return key.offset == item.offset && (key.expires_at == Timestamp{} || key.expires_at > time); };
+  if (!keys || std::any_of(keys.value().begin(), keys.value().end(), is_wanted)) return false;
+  flow_.waiters().mark_abandoned(item.offset);
+  return true;
+}
+
+void Sender::finish(Item& item, Outcome outcome) {
+  item.outcome = outcome;
+  commit_at_ = Scheduler::kAgain;
+}
+
+void Sender::filter(Item& item, const core::Entry& entry) {
+  filtered_counter_.add();
+  finish(item, Outcome::filtered);
+  if (entry.is_payload) for_waiters_.emplace_back(item.offset, core::Reply{.message = "filtered"});
+}
+
+void Sender::fail(Item& item, core::Error error, Fault fault) {
+  auto& failures = item.edit_failures();
+  failures.attempts += 1;
+  failures.counted += fault != Fault::destination;
+  failures.reason = reason_of(error);
+  const auto entry = item.entry();
+  const bool exhausted = fault == Fault::maybe_record && retry_.max_attempts > 0 && failures.counted >= retry_.max_attempts;
+  // A caller that waits for `stored` gets one attempt and decides about the next.
+  if (const bool abandoned = abandon(item, entry, Timestamp::max()); abandoned || exhausted || fault == Fault::record) {
+    finish(item, abandoned ? Outcome::discarded : Outcome::dead);
+    error.answered = true;
+    if (entry.is_payload) for_waiters_.emplace_back(item.offset, std::move(error));
+    return;
+  }
+  failures.retry_at = environment_.scheduler.now() + retry_delay(failures.attempts, error);
+  commit_at_ = std::min(commit_at_, committed_at_ + kFailureCommitInterval);
+  metrics_.retried.add();
+}
+
+std::chrono::milliseconds Sender::retry_delay(std::int64_t failures, const core::Error& error) {
+  const auto delay = retry_.backoff.delay(failures, static_cast<double>(environment_.scheduler.random() % 1001) / 1000);
+  return error.retry_after ? std::max(delay, std::min(*error.retry_after, retry_.backoff.longest)) : delay;
+}
+
+void Sender::report_health(const core::Error* error) {
+  std::lock_guard lock(mutex_);
+  const auto former = std::exchange(failure_, error ? error->message : "");
+  if (former == failure_ || !destination_ || !destination_->ordered) return;
+  const auto& name = destination_->identity.display;
+  if (error) environment_.log.warning("a destination is down", {{"destination", name}, {"because", error->message}, {"detail", error->detail}});
+  else environment_.log.info("a destination is back", {{"destination", name}});
+}
+
+}  // namespace flexi::pipeline

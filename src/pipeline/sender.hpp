@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "pipeline/crash_guard.hpp"
+#include "pipeline/flow_metrics.hpp"
+#include "pipeline/outgoing_batch.hpp"
+#include "pipeline/window.hpp"
+
+namespace flexi::pipeline {
+
+/// Delivers the records of one cursor and commits their outcomes. An ordered destination gets one batch at a time, which is retried in place
+/// (send_batch.cpp). A RequestTarget gets concurrent requests, at most one per key (send_requests.cpp). In both cases a record is sent only
+/// after the outcome of its predecessor is committed or in the same batch, so a crash cannot reorder them.
+/// Lifetime/threads: any thread; the destructor stops it
+class Sender {
+ public:
+  /// @param writer Delivery::writer
+  Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer);
+  ~Sender();
+
+  /// Takes effect after the current batch; requests in flight are still awaited. @param destination none: nothing more is sent
+  void set_destination(std::optional<DestinationSpec> destination);
+  bool has_requests_in_flight() const { return in_flight_ > 0; }
+  /// Fills in `failure`, `delivered` and `oldest`.
+  void describe(DestinationStatus& status) const;
+
+ private:
+  static constexpr std::size_t kMaxDeliveryRecords = 65'536;
+  using Item = Window::Item;
+  using Answer = std::pair<core::Offset, core::Result<core::Reply>>;
+  /// Shared with requests in flight, which may outlive the sender.
+  struct Inbox {
+    std::mutex mutex;
+    std::vector<Answer> answers;
+  };
+  enum class Fault { record, maybe_record, destination };
+
+  core::Timestamp step();
+  core::Result<core::Timestamp> work();
+  void adopt_destination();
+  core::Result<void> commit();
+  core::Result<void> fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage);
+  /// Commits the crash guard's mark, if one is needed.
+  core::Result<void> arm(std::size_t records, core::Offset last);
+
+  core::Result<core::Timestamp> send_batch();
+  void resume_destination();
+  void save_checkpoint();
+  void deliver_batch(std::size_t count);
+  void back_off(core::Error error);
+
+  core::Result<core::Timestamp> send_requests();
+  std::vector<core::Offset> select_requests(std::size_t limit, core::Timestamp& next_retry);
+  void send_request(Item& item);
+  void collect_answers();
+
+  /// Finishes a record that must not be sent, because it has expired or crashes the process. @return whether it did
+  bool withhold(Item& item, const core::Entry& entry);
+  /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a deadline after `time`
+  bool abandon(const Item& item, const core::Entry& entry, core::Timestamp time);
+  void finish(Item& item, Outcome outcome);
+  void filter(Item& item, const core::Entry& entry);
+  void fail(Item& item, core::Error error, Fault fault);
+  std::chrono::milliseconds retry_delay(std::int64_t failures, const core::Error& error);
+  /// @param error null: it works
+  void report_health(const core::Error* error);
+
+  Flow& flow_;
+  const Environment& environment_;
+  FlowMetrics& metrics_;
+  const core::RowId cursor_;
+  const std::string writer_;
+
+  // Used by the task only.
+  Window window_;
+  CrashGuard guard_;
+  std::optional<DestinationSpec> destination_;
+  std::string action_;
+  RetryPolicy retry_;
+  OutgoingBatch outgoing_;
+  bool resumed_ = false;
+  std::size_t batch_limit_ = kMaxDeliveryRecords;
+  core::Timestamp retry_at_{}, committed_at_{};
+  core::Timestamp commit_at_ = core::Timestamp::max();  ///< when the window's changes are due to be committed
+  std::int64_t destination_failures_ = 0, journal_failures_ = 0, redelivered_ = 0;
+  runtime::Metrics::Counter filtered_counter_;
+  std::vector<Answer> for_waiters_;  ///< passed on after the next commit
+
+  std::atomic<std::int64_t> in_flight_ = 0;
+  std::atomic<std::uint64_t> delivered_ = 0;
+  std::atomic<core::Timestamp> oldest_{};
+  const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();
+
+  mutable std::mutex mutex_;  ///< the next three members
+  std::optional<DestinationSpec> next_destination_;
+  bool destination_changed_ = false;
+  std::string failure_;
+
+  const std::shared_ptr<Scheduler::Task> task_;
+};
+
+}  // namespace flexi::pipeline

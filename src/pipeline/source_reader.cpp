@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/source_reader.hpp"
+
+#include <algorithm>
+
+#include "pipeline/ids.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+using core::Timestamp;
+using std::chrono::milliseconds;
+
+namespace {
+
+constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::seconds(1), .longest = std::chrono::seconds(30)};
+// What one source may have waiting for a commit. This also bounds how long the commit delays other users of the database.
+constexpr std::size_t kMaxUncommittedBytes = 4 << 20, kMaxUncommittedBatches = 4096;
+/// A record with a text id costs an index entry, which takes about as long to commit as this many bytes.
+constexpr std::size_t kIndexEntryCost = 512;
+/// How long a stopping source waits for a journal that does not commit.
+constexpr milliseconds kFinalCommitTimeout{3000};
+
+std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0); }
+
+}  // namespace
+
+SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through)
+    : flow_(flow), environment_(flow.environment()), writer_(writer), spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through),
+      counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
+                                            {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
+      row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()), status_{flow_row_.action, spec_.identity.display, spec_.identity.label},
+      committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_task("source", [this] { return step(); })) {}
+
+void SourceReader::request_stop() {
+  stopping_ = true;
+  flow_.notify();
+}
+
+void SourceReader::stop() {
+  request_stop();
+  task_->stop();
+  writer_.withdraw(row_.id);
+}
+
+SourceStatus SourceReader::status() const {
+  std::lock_guard lock(mutex_);
+  return status_;
+}
+
+Timestamp SourceReader::step() {
+  if (stopping_ || uncommitted_batches_ > 0) return Scheduler::kWhenWoken;
+  if (ended_) {
+    std::lock_guard lock(mutex_);
+    status_.state = SourceStatus::State::ended;
+    status_.reason.clear();
+    return Scheduler::kWhenWoken;
+  }
+  if (environment_.scheduler.now() < retry_at_) return retry_at_;
+
+  const auto result = run();
+  ended_ = result.has_value();
+  if (ended_ || stopping_) return Scheduler::kAgain;
+  const auto delay = kSourceBackoff.delay(++failures_);
+  const auto& error = result.error();
+  std::lock_guard lock(mutex_);
+  environment_.log.write(status_.reason == error.message ? runtime::LogLevel::debug : runtime::LogLevel::warning, "a source can't be read",
+                         {{"source", status_.source},
+                          {"action", status_.action},
+                          {"because", error.message},
+                          {"detail", error.detail},
+                          {"again_in_seconds", delay.count() / 1000}});
+  status_.state = SourceStatus::State::failing;
+  status_.reason = error.message;
+  return retry_at_ = environment_.scheduler.now() + delay;
+}
+
+Result<void> SourceReader::load() {
+  FLEXI_TRY(auto source, spec_.open(row_.reader));
+  if (source->redelivers()) {
+    FLEXI_TRY(auto seen, environment_.journal.load_seen(row_.id));
+    filter_.emplace(row_.id, std::move(seen));
+  }
+  if (row_.digest_ids_left > 0) {
+    FLEXI_TRY(const auto former, environment_.journal.find_former_source(row_.first_action, row_.first_display));
+    if (former) in_doubt_.insert(former->in_doubt.begin(), former->in_doubt.end());
+    // A checkpoint was at most a quarter of a second late, whereas a server may redeliver after any number of other records.
+    if (!filter_) row_.digest_ids_left = std::min<std::int64_t>(row_.digest_ids_left, 2 * kMaxUnacknowledged);
+  }
+  source_ = std::move(source);
+  return core::ok();
+}
+
+Result<void> SourceReader::run() try {
+  if (!source_) {
+    FLEXI_TRY(load());
+  }
+  if (filter_) filter_->begin_run();
+  committed_ = 0;
+  begin_batch();
+  return source_->run(*this);
+} catch (const std::exception& exception) {
+  return core::internal("internal error", exception.what());
+}
+
+void SourceReader::begin_batch() {
+  const auto last_bytes = batch_ ? std::min(batch_->bytes().size(), kMaxBatchBytes) : 0;
+  batch_ = std::make_shared<core::Batch>();
+  batch_->reserve(last_bytes + last_bytes / 16);
+  open_ = {.batch = batch_};
+  batch_limit_ = 0;
+}
+
+std::string SourceReader::text_id_of(const core::Record& record, const core::Origin& origin) const {
+  if (!spec_.id_field.empty())
+    if (const auto text = id_field_text(record, spec_.id_field); !text.empty()) return digest_id({flow_row_.first_action, text});
+  if (origin.dedup_key.empty() || !(origin.partition.empty() || needs_dedup_keys())) return {};
+  return origin_digest_id(row_.first_action, row_.first_display, origin, origin.stable_form ? *origin.stable_form : record);
+}
+
+bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
+  if (batch_limit_ == 0) batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
+  const bool has_position = !origin.partition.empty();
+  if (has_position && origin.partition != partition_) partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
+  core::Entry entry{.record = record};
+  entry.position_id = has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
+                                   : position_id(next_unnumbered_++, 0, record);
+
+  if (has_position && filter_ && !filter_->add(entry.position_id)) {
+    ++open_.redeliveries;
+  } else if (const auto text_id = text_id_of(record, origin); text_id.empty()) {
+    open_.spans.add(entry.position_id.position);
+    batch_->add(entry);
+  } else {
+    entry.text_id = text_id;
+    // Destinations search for a record that may have been delivered from the time when it was first read.
+    if (const auto read_before = in_doubt_.find(text_id); read_before != in_doubt_.end()) entry.accepted_at = read_before->second;
+    open_.has_text_ids = true;
+    batch_->add(entry);
+  }
+  return batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < kMaxBatchBytes;
+}
+
+bool SourceReader::push(std::string_view checkpoint) {
+  if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
+  while (!flow_.wait(std::chrono::hours(1), [this] { return stopping_ || capacity() > 0; })) {
+  }
+  // The first batch after a stop request is still taken, because a pipe cannot be read again.
+  if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
+
+  if (!checkpoint.empty()) row_.checkpoint = checkpoint;
+  row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*batch_), 0);
+  open_.source = row_;
+  if (filter_) open_.seen = filter_->take_changes();
+  open_.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
+  uncommitted_batches_ += 1;
+  uncommitted_bytes_ += commit_cost(*batch_, open_.has_text_ids);
+  writer_.push(std::exchange(open_, {}));
+  begin_batch();
+  return true;
+}
+
+void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicates) {
+  const auto records = batch.batch->size() + batch.redeliveries;
+  {
+    std::lock_guard lock(mutex_);
+    committed_checkpoint_ = batch.source.checkpoint;
+    status_.committed += records;
+    status_.duplicates += duplicates;
+  }
+  counter_.add(static_cast<double>(records));
+  committed_ += records;
+  uncommitted_bytes_ -= commit_cost(*batch.batch, batch.has_text_ids);
+  if (--uncommitted_batches_ == 0) task_->wake();
+}
+
+std::size_t SourceReader::capacity() const {
+  if (uncommitted_bytes_ >= kMaxUncommittedBytes || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
+  const auto quota = flow_.quota();
+  return quota.full ? 0 : std::min<std::size_t>(environment_.limits.max_messages - quota.messages, kMaxBatchRecords);
+}
+
+bool SourceReader::wait_for_commits(milliseconds timeout, const std::function<bool()>& ready) {
+  if (!flow_.wait(timeout, [&] { return stopping_ || ready(); })) return false;
+  return flow_.wait(std::min(timeout, kFinalCommitTimeout), ready);
+}
+
+bool SourceReader::wait_committed(std::uint64_t count, milliseconds timeout) {
+  return wait_for_commits(timeout, [this, count] { return committed_ >= count; });
+}
+
+bool SourceReader::flush(milliseconds timeout) {
+  return wait_for_commits(timeout, [this] { return uncommitted_batches_ == 0; });
+}
+
+std::string SourceReader::checkpoint() const {
+  std::lock_guard lock(mutex_);
+  return committed_checkpoint_;
+}
+
+bool SourceReader::sleep(milliseconds time) {
+  return !flow_.wait(time, [this] { return stopping_.load(); });
+}
+
+void SourceReader::report_connected() {
+  failures_ = 0;
+  std::lock_guard lock(mutex_);
+  if (!status_.reason.empty()) environment_.log.info("a source can be read again", {{"source", status_.source}, {"action", status_.action}});
+  status_.state = SourceStatus::State::reading;
+  status_.reason.clear();
+}
+
+void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
+  const auto& source = spec_.identity.display;
+  environment_.log.warning("records were removed before they were read",
+                           {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
+  environment_.metrics
+      .counter("flexi_source_lost_total", "Records that a server removed before they were read; an unknown number counts as one",
+               {{"action", flow_row_.action}, {"source", source}})
+      .add(static_cast<double>(std::max<std::uint64_t>(count, 1)));
+  std::lock_guard lock(mutex_);
+  status_.last_loss = reason;
+  status_.last_loss_at = environment_.scheduler.now();
+}
+
+}  // namespace flexi::pipeline

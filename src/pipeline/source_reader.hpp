@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+
+#include "pipeline/redelivery_filter.hpp"
+#include "pipeline/writer.hpp"
+
+namespace flexi::pipeline {
+
+/// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the flow's writer.
+/// Lifetime/threads: any thread; the destructor stops it
+class SourceReader final : private core::Intake {
+ public:
+  /// @param write_through FlowSpec::write_through
+  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through);
+  ~SourceReader() override { stop(); }
+
+  void start() { task_->wake(); }
+  /// Does not wait, so that many sources can stop at the same time.
+  void request_stop();
+  void stop();
+  const SourceSpec& spec() const { return spec_; }
+  SourceStatus status() const;
+
+ private:
+  bool add(const core::Record& record, const core::Origin& origin) override;
+  bool push(std::string_view checkpoint) override;
+  std::size_t capacity() const override;
+  std::uint64_t committed_count() const override { return committed_; }
+  bool wait_committed(std::uint64_t count, std::chrono::milliseconds timeout) override;
+  bool flush(std::chrono::milliseconds timeout) override;
+  std::string checkpoint() const override;
+  bool needs_dedup_keys() const override { return write_through_ || row_.digest_ids_left > 0; }
+  bool sleep(std::chrono::milliseconds time) override;
+  bool stopping() const override { return stopping_; }
+  void report_connected() override;
+  void report_lost(std::uint64_t count, std::string_view reason) override;
+
+  core::Timestamp step();
+  core::Result<void> load();
+  core::Result<void> run();
+  void begin_batch();
+  /// Empty: the record keeps its position id.
+  std::string text_id_of(const core::Record& record, const core::Origin& origin) const;
+  bool wait_for_commits(std::chrono::milliseconds timeout, const std::function<bool()>& ready);
+  void on_committed(const SourceBatch& batch, std::uint64_t duplicates);
+
+  Flow& flow_;
+  const Environment& environment_;
+  Writer& writer_;
+  const SourceSpec spec_;
+  const core::FlowRow flow_row_;
+  const bool write_through_;
+  runtime::Metrics::Counter counter_;
+
+  // Used by the source's thread only.
+  core::SourceRow row_;  ///< as of the last push
+  std::unique_ptr<core::Source> source_;
+  std::optional<RedeliveryFilter> filter_;
+  std::unordered_map<std::string, core::Timestamp> in_doubt_;  ///< Journal::FormerSource::in_doubt
+  std::shared_ptr<core::Batch> batch_;
+  SourceBatch open_;  ///< describes batch_
+  std::size_t batch_limit_ = 0;
+  std::string partition_;
+  std::uint64_t partition_base_ = 0;
+  std::uint64_t next_unnumbered_;  ///< records without positions are numbered from a random start
+  std::int64_t failures_ = 0;
+  core::Timestamp retry_at_{};
+  bool ended_ = false, pushed_while_stopping_ = false;
+
+  std::atomic<bool> stopping_ = false;
+  std::atomic<std::uint64_t> committed_ = 0;
+  std::atomic<std::size_t> uncommitted_batches_ = 0, uncommitted_bytes_ = 0;
+
+  mutable std::mutex mutex_;  ///< the next two members
+  SourceStatus status_;
+  std::string committed_checkpoint_;
+
+  const std::unique_ptr<Scheduler::Task> task_;
+};
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The flows that the configuration asks for, as the pipeline receives them.
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/call_context.hpp"
+#include "core/destination.hpp"
+#include "core/endpoint_identity.hpp"
+#include "core/reply.hpp"
+#include "core/source.hpp"
+#include "runtime/policies/backoff.hpp"
+
+namespace flexi::pipeline {
+
+class Shape;
+
+/// A destination that takes one request per record, several at a time: a webhook or a service.
+class RequestTarget {
+ public:
+  using Done = std::function<void(core::Result<core::Reply>)>;
+  virtual ~RequestTarget() = default;
+  /// Does not block. `done` is called once, on any thread, at the latest shortly after the deadline.
+  virtual void send(core::Request request, core::CallContext context, Done done) = 0;
+};
+
+struct RetryPolicy {
+  runtime::policies::Backoff backoff{};
+  std::int64_t max_attempts = 0;  ///< failures that may be the record's fault, after which it is a dead letter; 0: no limit
+};
+
+struct DestinationSpec {
+  core::EndpointIdentity identity;
+  std::string renamed_from{};  ///< a former name, address or display name
+  /// Exactly one is set. Passing the same object again in a reload keeps its connection.
+  std::shared_ptr<core::Destination> ordered{};
+  std::shared_ptr<RequestTarget> requests{};
+  std::shared_ptr<const Shape> shape{};  ///< null: all records, unchanged
+  RetryPolicy retry{};
+};
+
+struct SourceSpec {
+  core::EndpointIdentity identity;
+  std::string renamed_from{};
+  std::string settings{};  ///< the address as written; a reload restarts the source if it differs
+  std::string id_field{};  ///< the header or JSON field that `id=` names
+  /// The name by which the server knows a new source of this action (a consumer group). A source that has state keeps the name that it started with.
+  std::function<std::string(const std::string& action)> reader{};
+  std::function<core::Result<std::unique_ptr<core::Source>>(const std::string& reader)> open{};
+};
+
+/// How much delivered history an action keeps. An age of 0 keeps none.
+struct Retention {
+  std::chrono::milliseconds age{0};
+  std::int64_t max_bytes = 0;
+};
+
+struct FlowSpec {
+  std::string action;
+  std::string renamed_from{};
+  std::vector<SourceSpec> sources{};
+  std::vector<DestinationSpec> destinations{};
+  Retention retention{};
+  /// The destinations are queues that replace the journal as the buffer. Records from sources are published to them before the checkpoint is
+  /// committed, and are not kept locally. Such destinations must allow calls from two threads.
+  bool write_through = false;
+};
+
+/// Limits that apply to each action separately.
+struct Limits {
+  std::int64_t max_messages = 1'000'000, max_bytes = 1 << 30;                 ///< undelivered, including dead letters
+  std::int64_t max_waiting_writes = 20'000, max_waiting_bytes = 256 << 20;  ///< callers' messages that wait for a commit
+  std::int64_t max_waiters = 10'000;                                          ///< callers that wait for `stored`
+  std::int64_t concurrency = 64;                                              ///< requests in flight to one RequestTarget
+  std::chrono::milliseconds attempt_timeout{30'000}, max_wait{300'000};
+  std::int64_t delivery_limit = 10;  ///< crashes during a record's delivery after which it is a dead letter
+  std::chrono::milliseconds keep_ids{86'400'000};
+  std::int64_t max_kept_ids = 1'000'000;
+};
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/journal.hpp"
+
+namespace flexi::pipeline {
+
+struct SourceStatus {
+  enum class State { reading, failing, ended, waiting };
+  std::string action, source, label;
+  State state = State::reading;
+  std::string reason{};                       ///< why it is failing or waiting, and what to do
+  std::uint64_t committed = 0, duplicates = 0;  ///< records since the process started; `committed` includes the duplicates
+  std::string last_loss{};                    ///< the last Intake::report_lost()
+  core::Timestamp last_loss_at{};
+};
+
+struct DestinationStatus {
+  std::string action, destination, label;
+  bool parked = false;          ///< it is no longer configured
+  std::string failure{};        ///< empty: the last attempt succeeded, or nothing is pending
+  std::uint64_t delivered = 0;  ///< since the process started
+  core::CursorCounts counts{};
+  core::Timestamp oldest{};  ///< when the oldest pending record was accepted; zero: there is none, or it is parked
+};
+
+struct QuotaStatus {
+  std::string action;
+  std::int64_t messages = 0, bytes = 0;
+  bool full = false;  ///< sources are paused and callers are refused
+};
+
+struct Status {
+  std::vector<SourceStatus> sources{};
+  std::vector<DestinationStatus> destinations{};  ///< includes former destinations, whose backlog may be empty
+  std::vector<QuotaStatus> quotas{};
+};
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/window.hpp"
+
+#include <algorithm>
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+namespace {
+
+core::Error missing_records() { return core::internal("undelivered records are missing from the journal: restore a backup"); }
+
+}  // namespace
+
+Window::Window(Flow& flow, core::RowId cursor)
+    : flow_(flow), cursor_(cursor), progress_(Progress::decode(flow.cursor(cursor).progress)), unread_(progress_.next) {}
+
+Window::Item& Window::at(core::Offset offset) {
+  return *std::partition_point(items_.begin(), items_.end(), [offset](auto& item) { return item.offset < offset; });
+}
+
+Result<void> Window::seek(core::Offset offset) {
+  if (row_ && offset < row_->end) return core::ok();
+  FLEXI_TRY(row_, flow_.read(offset));
+  if (!row_) return missing_records();
+  return core::ok();
+}
+
+Window::Item& Window::add(core::Offset offset, Storage storage) {
+  auto& item = items_.emplace_back(Item{offset, row_});
+  bytes_ += item.encoded().size();
+  if (storage == Storage::shared || row_->batch->size() == 1) return item;
+  auto batch = std::make_shared<core::Batch>();
+  batch->add_encoded(item.encoded());
+  item.row = std::make_shared<core::BatchRow>(core::BatchRow{
+      .first = offset, .end = offset + 1, .appended_at = row_->appended_at, .hops = row_->hops, .batch = std::move(batch)});
+  return item;
+}
+
+Result<void> Window::fill(std::size_t max_records, std::size_t max_bytes, Storage storage) {
+  while (!restored_ && items_.size() < progress_.pending.size()) {
+    const auto& [offset, failures] = progress_.pending[items_.size()];
+    FLEXI_TRY(seek(offset));
+    if (row_->first > offset) return missing_records();
+    auto& item = add(offset, Storage::copied);
+    if (failures.attempts > 0) item.edit_failures() = failures;
+  }
+  restored_ = true;
+
+  const auto has_room = [&] { return items_.size() < max_records && bytes_ < max_bytes; };
+  for (const auto end = flow_.cursor_end(cursor_); unread_ < end && has_room();) {
+    FLEXI_TRY(seek(unread_));
+    const bool addressed = std::count(row_->targets.begin(), row_->targets.end(), cursor_) > 0;
+    for (unread_ = addressed ? std::max(unread_, row_->first) : row_->end; unread_ < row_->end && has_room(); ++unread_) add(unread_, storage);
+    if (unread_ == row_->end) row_.reset();
+  }
+  return core::ok();
+}
+
+void Window::stage(core::Transaction& transaction) {
+  const auto now = flow_.environment().scheduler.now();
+  core::CursorCounts counts;
+  core::DeliveryRow delivery{.flow = flow_.id(), .cursor = cursor_, .at = now};
+  OutcomeRuns runs;
+  const auto close_delivery = [&] {
+    delivery.outcomes = runs.take();
+    if (delivery.first < delivery.end) transaction.deliveries.push_back(delivery);
+  };
+  for (const auto& item : items_) {
+    if (item.outcome == Outcome::pending) continue;
+    OutcomeRuns::Run run{item.outcome, item.failures ? item.failures->attempts : 0};
+    switch (item.outcome) {
+      case Outcome::delivered: ++counts.delivered; break;
+      case Outcome::filtered: ++counts.filtered; break;
+      case Outcome::expired: ++counts.expired, run.reason = "its caller's deadline passed first"; break;
+      case Outcome::discarded: ++counts.discarded, run.reason = item.failures->reason; break;
+      case Outcome::moved: --counts.accepted; break;
+      case Outcome::dead: {
+        const auto entry = item.entry();
+        hold(transaction,
+             {.flow = flow_.id(),
+              .cursor = cursor_,
+              .id = entry.id(),
+              .at = now,
+              .attempts = item.failures->counted,
+              .reason = item.failures->reason,
+              .entry = entry.encode()});
+        break;
+      }
+      case Outcome::pending: break;
+    }
+    counts.pending -= 1;
+    counts.pending_bytes -= std::ssize(item.encoded());
+    if (item.offset != delivery.end) close_delivery(), delivery.first = item.offset;
+    delivery.end = item.offset + 1;
+    runs.add(run);
+  }
+  close_delivery();
+  transaction.change(cursor_).added += counts;
+  stage_progress(transaction);
+}
+
+void Window::stage_progress(core::Transaction& transaction) {
+  // The untouched records at the end need no entries, because `next` covers them.
+  const auto is_touched = [this](const Item& item) { return item.outcome != Outcome::pending || item.failures || item.offset < progress_.next; };
+  const auto untouched = std::find_if(items_.rbegin(), items_.rend(), is_touched).base();
+  progress_.next = untouched == items_.end() ? unread_ : untouched->offset;
+  progress_.pending.clear();
+  for (auto item = items_.begin(); item != untouched; ++item)
+    if (item->outcome == Outcome::pending) progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
+  transaction.change(cursor_).progress = progress_.encode();
+}
+
+void Window::committed() {
+  std::erase_if(items_, [this](const Item& item) {
+    if (item.outcome != Outcome::pending) bytes_ -= item.encoded().size();
+    return item.outcome != Outcome::pending;
+  });
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "pipeline/appender.hpp"
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+/// The oldest unfinished records of one cursor. Its user gives them outcomes; the window turns these into a transaction.
+/// Lifetime/threads: one thread at a time, and one window per cursor
+class Window {
+ public:
+  struct Item {
+    core::Offset offset = 0;
+    std::shared_ptr<const core::BatchRow> row;
+    Outcome outcome = Outcome::pending;
+    bool in_flight = false;
+    std::optional<std::size_t> key_hash{};  ///< computed on demand; 0: it has no key
+    std::unique_ptr<Failures> failures{};
+
+    std::string_view encoded() const { return row->batch->encoded(offset - row->first); }
+    core::Entry entry() const { return with_context(core::Entry::decode(encoded()), *row); }
+    Failures& edit_failures() { return failures ? *failures : *(failures = std::make_unique<Failures>()); }
+  };
+
+  /// A record that may stay for long is copied, so that it does not keep its whole batch in memory.
+  enum class Storage { shared, copied };
+
+  Window(Flow& flow, core::RowId cursor);
+
+  /// Loads records until either limit is reached.
+  core::Result<void> fill(std::size_t max_records, std::size_t max_bytes, Storage storage);
+  /// In ascending order of offset.
+  std::vector<Item>& items() { return items_; }
+  Item& at(core::Offset offset);
+  /// Its checkpoint and crash state may be changed; stage() saves them.
+  Progress& progress() { return progress_; }
+
+  /// Adds the outcomes, dead letters and progress to a transaction. Requires a successful fill().
+  void stage(core::Transaction& transaction);
+  /// Drops the finished records, once that transaction is committed.
+  void committed();
+
+ private:
+  /// Makes `row_` the batch that contains `offset`, or else the next one.
+  core::Result<void> seek(core::Offset offset);
+  Item& add(core::Offset offset, Storage storage);
+  void stage_progress(core::Transaction& transaction);
+
+  Flow& flow_;
+  const core::RowId cursor_;
+  Progress progress_;
+  bool restored_ = false;  ///< the stored pending records are loaded
+  core::Offset unread_;
+  std::shared_ptr<const core::BatchRow> row_;
+  std::vector<Item> items_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/write_through.hpp"
+
+#include "pipeline/appender.hpp"
+#include "pipeline/outgoing_batch.hpp"
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+core::Result<void> WriteThrough::publish(const core::BatchRow& batch, const std::string& action, core::Transaction& transaction) {
+  OutgoingBatch outgoing;
+  for (const auto& [cursor, queue] : queues_) {
+    auto& confirmed = confirmed_[cursor];
+    std::vector<bool> rejected(batch.batch->size());
+    for (std::size_t first = 0; first < batch.batch->size();) {
+      outgoing.reset(action, queue, batch.batch->size());
+      for (auto i = first; i < batch.batch->size() && outgoing.records().size() < queue.ordered->max_batch_records(); ++i) {
+        const auto entry = with_context((*batch.batch)[i], batch);
+        if (!rejected[i] && !confirmed.contains(entry.id())) {
+          FLEXI_TRY(outgoing.add(entry, i));
+        } else if (i == first) {
+          ++first;
+        }
+      }
+      const auto delivered = outgoing.deliver({});
+      for (const auto& record : outgoing.records()) {
+        if (record.stored) confirmed.emplace(record.message_id);
+        if (!record.rejection) continue;
+        rejected[record.offset] = true;
+        const auto entry = with_context((*batch.batch)[record.offset], batch);
+        hold(transaction,
+             {.flow = batch.flow,
+              .cursor = cursor,
+              .id = entry.id(),
+              .at = batch.appended_at,
+              .attempts = 1,
+              .reason = reason_of(*record.rejection),
+              .entry = entry.encode()});
+        transaction.change(cursor).added.accepted += 1;
+      }
+      FLEXI_TRY(delivered);
+    }
+  }
+  return core::ok();
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/writer.hpp"
+
+#include <algorithm>
+
+#include "pipeline/progress.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+using core::Timestamp;
+
+namespace {
+
+constexpr std::chrono::seconds kMaintenanceInterval{1}, kIdleTrimInterval{60};
+/// Trimming after this many new bytes lets the database reuse its pages instead of growing.
+constexpr std::int64_t kTrimAfterBytes = 16 << 20;
+constexpr std::size_t kMaxReleased = 1024;
+
+core::Error try_later(std::string message) {
+  auto error = core::overloaded(std::move(message));
+  error.retry_after = std::chrono::seconds(1);
+  return error;
+}
+
+std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches, const std::deque<CallerMessage>& callers) {
+  std::vector<std::string_view> ids;
+  for (const auto& batch : batches)
+    for (std::size_t i = 0; batch.has_text_ids && i < batch.batch->size(); ++i) ids.push_back((*batch.batch)[i].text_id);
+  for (const auto& caller : callers) ids.push_back(core::Entry::decode(caller.entry).text_id);
+  return ids;
+}
+
+template <class T>
+void prepend(std::deque<T>& queue, std::deque<T>& older) {
+  while (!older.empty()) queue.push_front(std::move(older.back())), older.pop_back();
+}
+
+}  // namespace
+
+Writer::Writer(Flow& flow, FlowMetrics& metrics)
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow),
+      task_(environment_.scheduler.create_task("flow writer", [this] { return step(); })) {}
+
+void Writer::configure(Retention retention, WriteThrough::Queues queues) {
+  retention_ = retention;
+  write_through_.set_queues(std::move(queues));
+  next_delayed_ = trimmed_at_ = {};
+  task_->wake();
+}
+
+void Writer::push(SourceBatch batch) {
+  flow_.reserve(std::ssize(*batch.batch), std::ssize(batch.batch->bytes()));
+  {
+    std::lock_guard lock(mutex_);
+    batches_.push_back(std::move(batch));
+  }
+  task_->wake();
+}
+
+Result<void> Writer::publish(CallerMessage message) {
+  const auto& limits = environment_.limits;
+  const auto bytes = std::ssize(message.entry);
+  const bool waits = core::Entry::decode(message.entry).expires_at != Timestamp{};
+  if (waits && std::ssize(flow_.waiters()) >= limits.max_waiters) return try_later("too many callers wait for the queue");
+  {
+    std::lock_guard lock(mutex_);
+    if (stopped_) return core::unavailable("the service is stopping");
+    if (caller_count_ >= limits.max_waiting_writes || caller_bytes_ + bytes > limits.max_waiting_bytes) return try_later("the queue is busy, try again later");
+    if (const auto quota = flow_.quota(); quota.full || quota.bytes + bytes > limits.max_bytes) {
+      metrics_.refused.add();
+      return try_later("the queue is full");
+    }
+    flow_.reserve(1, bytes);
+    caller_count_ += 1, caller_bytes_ += bytes;
+    callers_.push_back(std::move(message));
+  }
+  task_->wake();
+  return core::ok();
+}
+
+void Writer::withdraw(core::RowId source) {
+  const auto writes = flow_.lock_writes();
+  const auto committed = commit_waiting();
+  if (committed) return;
+  std::lock_guard lock(mutex_);
+  std::erase_if(batches_, [&](const SourceBatch& batch) {
+    if (batch.source.id != source) return false;
+    flow_.reserve(-std::ssize(*batch.batch), -std::ssize(batch.batch->bytes()));
+    environment_.log.warning("a source stopped before its records were saved",
+                             {{"source", batch.source.identity.label}, {"records", batch.batch->size()}, {"because", committed.error().message}});
+    return true;
+  });
+}
+
+void Writer::recheck_delayed() {
+  const auto writes = flow_.lock_writes();
+  next_delayed_ = {};
+  task_->wake();
+}
+
+void Writer::stop() {
+  if (std::lock_guard lock(mutex_); std::exchange(stopped_, true)) return;
+  task_->stop();
+  const auto writes = flow_.lock_writes();
+  while (!callers_.empty()) (void)commit_waiting();  // a failure is the callers' answer
+  flow_.waiters().expire(Timestamp::max());
+  for (Result<bool> more = retention_ && retention_->age.count() == 0; more && more.value();) more = trimmer_.trim(*retention_);
+}
+
+Timestamp Writer::step() {
+  const auto writes = flow_.lock_writes();
+  auto done = commit_waiting();
+  const auto now = environment_.scheduler.now();
+  // Also after a failure: trimming may free the space that the commit lacked.
+  if (auto maintained = maintain(now); done && !maintained) done = maintained.error();
+  if (done) {
+    failures_ = 0;
+    return std::min(next_delayed_, next_maintenance_);
+  }
+  environment_.log.write(failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "records cannot be saved",
+                         {{"action", flow_.row().action}, {"because", done.error().message}, {"detail", done.error().detail}});
+  return now + kJournalBackoff.delay(++failures_);
+}
+
+Result<void> Writer::commit_waiting() {
+  std::unique_lock lock(mutex_);
+  if (batches_.empty() && callers_.empty()) return core::ok();
+  auto batches = std::exchange(batches_, {});
+  auto callers = std::exchange(callers_, {});
+  lock.unlock();
+
+  const auto committed = commit(batches, callers);
+  while (!committed && !callers.empty())
+    if (const auto done = take_first(callers)) done(committed.error());
+  flow_.notify();
+
+  if (!callers.empty()) task_->wake();
+  lock.lock();
+  prepend(batches_, batches);
+  prepend(callers_, callers);
+  return committed;
+}
+
+/// Removes what it has committed from both queues.
+Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerMessage>& callers) {
+  core::Transaction transaction;
+  Appender appender(flow_, transaction);
+  Admission admission(flow_, transaction, appender, write_through_.enabled());
+  FLEXI_TRY(admission.look_up(text_ids_of(batches, callers)));
+  std::vector<std::uint64_t> duplicates;
+  for (const auto& batch : batches) {
+    FLEXI_TRY(const auto count, admission.admit(batch));
+    duplicates.push_back(count);
+  }
+  std::vector<Admission::Verdict> verdicts;
+  for (const auto& caller : callers) {
+    FLEXI_TRY(auto verdict, admission.admit(caller));
+    if (verdict.deferred) break;
+    verdicts.push_back(std::move(verdict));
+  }
+  for (const auto& batch : appender.finish()) {
+    FLEXI_TRY(write_through_.publish(batch, flow_.row().action, transaction));
+  }
+  FLEXI_TRY(environment_.journal.commit(transaction));
+  write_through_.committed();
+
+  // Waiters are registered before apply() shows their records to the senders.
+  for (std::size_t i = 0; i < verdicts.size(); ++i)
+    if (verdicts[i].awaited) register_waiter(callers[i], verdicts[i]);
+  flow_.apply(transaction);
+  metrics_.count(transaction, flow_);
+  for (const auto& row : transaction.held)
+    if (row.state == core::HeldRow::State::delayed) next_delayed_ = std::min(next_delayed_, row.at);
+  for (const auto& row : transaction.batches) untrimmed_bytes_ += row.bytes;
+
+  for (auto& verdict : verdicts)
+    if (const auto done = take_first(callers)) done(std::move(verdict.answer));
+  for (const auto count : duplicates) {
+    const auto& batch = batches.front();
+    flow_.reserve(-std::ssize(*batch.batch), -std::ssize(batch.batch->bytes()));
+    batch.committed(batch, count);
+    batches.pop_front();
+  }
+  return core::ok();
+}
+
+void Writer::register_waiter(CallerMessage& message, const Admission::Verdict& verdict) {
+  const auto offset = *verdict.awaited;
+  flow_.waiters().add(offset, core::Entry::decode(message.entry).expires_at, std::exchange(message.done, {}));
+  if (!verdict.answer.value().duplicate) return;
+  // The record is not new, so its sender may have finished it during the commit.
+  for (const auto cursor : flow_.active_cursors()) {
+    const auto delivery = environment_.journal.find_delivery(flow_.id(), cursor, offset);
+    if (!delivery || !delivery.value()) continue;
+    const auto outcome = OutcomeRuns::at(delivery.value()->outcomes, offset - delivery.value()->first).outcome;
+    if (outcome == Outcome::delivered || outcome == Outcome::filtered) flow_.waiters().answer(offset, verdict.answer);
+  }
+}
+
+RequestTarget::Done Writer::take_first(std::deque<CallerMessage>& callers) {
+  auto message = std::move(callers.front());
+  callers.pop_front();
+  flow_.reserve(-1, -std::ssize(message.entry));
+  std::lock_guard lock(mutex_);
+  caller_count_ -= 1, caller_bytes_ -= std::ssize(message.entry);
+  return std::move(message.done);
+}
+
+Result<void> Writer::release_delayed(Timestamp now) {
+  core::Transaction transaction;
+  Appender appender(flow_, transaction);
+  auto next = Timestamp::max();
+  for (const auto& cursor : flow_.cursors()) {
+    if (cursor.parked || cursor.counts.delayed == 0) continue;
+    core::Journal::HeldQuery query{.state = core::HeldRow::State::delayed, .cursor = cursor.id};
+    FLEXI_TRY(const auto earliest, environment_.journal.list_held(query));
+    if (!earliest.empty()) next = std::min(next, earliest.front().at);
+    query.before = {now + std::chrono::microseconds(1), 0};
+    query.limit = kMaxReleased;
+    FLEXI_TRY(const auto due, environment_.journal.list_held(query));
+    for (const auto& row : due) {
+      FLEXI_TRY(appender.add_again(core::Entry::decode(row.entry), cursor.id));
+      release(transaction, row);
+    }
+  }
+  appender.finish();
+  if (!transaction.released.empty()) {
+    FLEXI_TRY(flow_.commit(transaction));
+  }
+  next_delayed_ = next;
+  return core::ok();
+}
+
+Result<void> Writer::maintain(Timestamp now) {
+  if (now >= next_maintenance_ || untrimmed_bytes_ >= kTrimAfterBytes) {
+    next_maintenance_ = now + kMaintenanceInterval;
+    untrimmed_bytes_ = 0;
+    flow_.waiters().expire(now);
+    const auto version = flow_.version();
+    if (retention_ && (version != trimmed_version_ || now - trimmed_at_ >= std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval))) {
+      FLEXI_TRY(const bool more, trimmer_.trim(*retention_));
+      if (more) next_maintenance_ = now;
+      else trimmed_version_ = version, trimmed_at_ = now;
+    }
+  }
+  return now >= next_delayed_ ? release_delayed(now) : core::ok();
+}
+
+}  // namespace flexi::pipeline

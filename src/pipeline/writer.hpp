@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <mutex>
+
+#include "pipeline/admission.hpp"
+#include "pipeline/flow_metrics.hpp"
+#include "pipeline/retention.hpp"
+#include "pipeline/write_through.hpp"
+
+namespace flexi::pipeline {
+
+/// Appends to one flow's journal. Each commit holds whatever arrived during the previous one. Between commits, it releases delayed
+/// records and trims the history.
+/// Lifetime/threads: any thread
+class Writer {
+ public:
+  Writer(Flow& flow, FlowMetrics& metrics);
+
+  /// Starts it, or changes its settings. Requires the flow's write lock.
+  void configure(Retention retention, WriteThrough::Queues queues);
+  /// The batch is committed after all earlier ones, and retried until that succeeds.
+  void push(SourceBatch batch);
+  /// @return overloaded if a limit is reached; `message.done` is then not called
+  core::Result<void> publish(CallerMessage message);
+  /// Tries once more to commit what a stopped source has pushed, and drops the rest.
+  void withdraw(core::RowId source);
+  /// Looks for delayed records again, after others have added some.
+  void recheck_delayed();
+  /// Commits what waits, trims, and refuses further callers.
+  void stop();
+
+ private:
+  core::Timestamp step();
+  // These require the flow's write lock.
+  core::Result<void> commit_waiting();
+  core::Result<void> commit(std::deque<SourceBatch>& batches, std::deque<CallerMessage>& callers);
+  void register_waiter(CallerMessage& message, const Admission::Verdict& verdict);
+  /// @return empty if the caller has become a waiter
+  RequestTarget::Done take_first(std::deque<CallerMessage>& callers);
+  core::Result<void> release_delayed(core::Timestamp now);
+  core::Result<void> maintain(core::Timestamp now);
+
+  Flow& flow_;
+  const Environment& environment_;
+  FlowMetrics& metrics_;
+
+  // Guarded by the flow's write lock.
+  std::optional<Retention> retention_;  ///< none: not configured yet
+  WriteThrough write_through_;
+  Trimmer trimmer_;
+  core::Timestamp next_delayed_{}, next_maintenance_{}, trimmed_at_{};
+  std::uint64_t trimmed_version_ = 0;
+  std::int64_t untrimmed_bytes_ = 0, failures_ = 0;
+
+  std::mutex mutex_;  ///< the next four members
+  std::deque<SourceBatch> batches_;
+  std::deque<CallerMessage> callers_;
+  std::int64_t caller_count_ = 0, caller_bytes_ = 0;  ///< including those being committed
+  bool stopped_ = false;
+
+  const std::unique_ptr<Scheduler::Task> task_;
+};
+
+}  // namespace flexi::pipeline

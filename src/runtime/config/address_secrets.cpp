@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/config/address_secrets.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/url_login.hpp"
+
+namespace flexi::runtime {
+
+namespace {
+
+bool looks_like_token(std::string_view text) {
+  constexpr std::size_t kMinTokenBytes = 16;
+  return text.size() >= kMinTokenBytes && std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c) || std::isupper(c); });
+}
+
+bool names_credential(std::string_view parameter) {
+  constexpr std::string_view kWords[] = {"auth", "code", "credential", "jwt", "key", "pass", "pwd", "secret", "sig", "token"};
+  const auto name = in_lower_case(parameter);
+  return std::any_of(std::begin(kWords), std::end(kWords), [&name](auto word) { return name.find(word) != name.npos; });
+}
+
+}  // namespace
+
+std::string mask_secrets(std::string_view address) {
+  const auto authority = address.find("://");
+  const auto scheme = in_lower_case(address.substr(0, authority));
+  if (authority == address.npos || !(scheme.starts_with("http") || scheme.starts_with("ws"))) return without_login(address);
+  auto at = std::min(address.find_first_of("/?", authority + 3), address.size());
+  std::string masked(address.substr(0, at));
+  while (at < address.size()) {
+    const bool in_query = address[at] != '/';
+    const auto end = std::min(address.find_first_of(in_query ? "&" : "/?", at + 1), address.size());
+    const auto equals = in_query ? address.find('=', at) : address.npos;
+    const auto start = (equals < end ? equals : at) + 1;
+    const auto prefix = address.substr(at, start - at), value = address.substr(start, end - start);
+    masked.append(prefix).append(names_credential(prefix) || looks_like_token(value) ? "***" : value);
+    at = end;
+  }
+  return without_login(masked);
+}
+
+}  // namespace flexi::runtime

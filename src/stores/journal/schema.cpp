@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <lz4.h>
+
+#include "stores/journal/tables.hpp"
+
+namespace flexi::stores::journal {
+
+using core::EndpointIdentity;
+using core::Result;
+
+namespace {
+
+constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
+  CREATE TABLE journal_state(one INTEGER PRIMARY KEY CHECK(one = 1), epoch TEXT NOT NULL, ids_imported INTEGER NOT NULL);
+  INSERT INTO journal_state VALUES(1, lower(hex(randomblob(8))), 0);
+  CREATE TABLE journal_flows(id INTEGER PRIMARY KEY, action TEXT NOT NULL, first_action TEXT NOT NULL, end_offset INTEGER NOT NULL, bytes INTEGER NOT NULL);
+  CREATE TABLE journal_sources(
+    id INTEGER PRIMARY KEY, flow INTEGER NOT NULL, identity BLOB NOT NULL, retired INTEGER NOT NULL, first_action TEXT NOT NULL,
+    first_display TEXT NOT NULL, id_seed TEXT NOT NULL, reader TEXT NOT NULL, checkpoint BLOB NOT NULL, digest_ids_left INTEGER NOT NULL);
+  CREATE TABLE journal_cursors(
+    id INTEGER PRIMARY KEY, flow INTEGER NOT NULL, identity BLOB NOT NULL, parked INTEGER NOT NULL, progress BLOB NOT NULL, end_offset INTEGER NOT NULL,
+    accepted INTEGER NOT NULL, delivered INTEGER NOT NULL, filtered INTEGER NOT NULL, expired INTEGER NOT NULL, discarded INTEGER NOT NULL,
+    dead INTEGER NOT NULL, delayed INTEGER NOT NULL, pending INTEGER NOT NULL, duplicates INTEGER NOT NULL, redelivered INTEGER NOT NULL,
+    pending_bytes INTEGER NOT NULL, held_bytes INTEGER NOT NULL);
+  CREATE TABLE journal_batches(
+    flow INTEGER NOT NULL, first_offset INTEGER NOT NULL, end_offset INTEGER NOT NULL, targets BLOB NOT NULL, appended_at INTEGER NOT NULL,
+    hops TEXT NOT NULL, bytes INTEGER NOT NULL, data BLOB NOT NULL, UNIQUE(flow, end_offset));
+  -- Positions are divided by 4 to keep sums within a signed integer. Spans may overlap; `width`, the bit length of high - low, bounds the search.
+  CREATE TABLE journal_spans(
+    flow INTEGER NOT NULL, batch INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL, width INTEGER NOT NULL,
+    PRIMARY KEY(flow, batch, low)) WITHOUT ROWID;
+  CREATE INDEX journal_spans_by_position ON journal_spans(width, low, high);
+  CREATE TABLE journal_keys(
+    flow INTEGER NOT NULL, at_offset INTEGER NOT NULL, id TEXT NOT NULL, digest INTEGER NOT NULL, targets BLOB NOT NULL, at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL, PRIMARY KEY(flow, at_offset)) WITHOUT ROWID;
+  CREATE INDEX journal_keys_by_id ON journal_keys(id);
+  CREATE TABLE journal_held(
+    serial INTEGER PRIMARY KEY, flow INTEGER NOT NULL, cursor INTEGER NOT NULL, id TEXT NOT NULL, state INTEGER NOT NULL, at INTEGER NOT NULL,
+    attempts INTEGER NOT NULL, reason TEXT NOT NULL, entry BLOB NOT NULL);
+  CREATE INDEX journal_held_by_id ON journal_held(id);
+  CREATE INDEX journal_held_by_time ON journal_held(state, at);
+  CREATE INDEX journal_held_by_cursor ON journal_held(cursor, state, at);
+  CREATE TABLE journal_deliveries(
+    flow INTEGER NOT NULL, cursor INTEGER NOT NULL, first_offset INTEGER NOT NULL, end_offset INTEGER NOT NULL, at INTEGER NOT NULL,
+    outcomes BLOB NOT NULL, PRIMARY KEY(cursor, end_offset)) WITHOUT ROWID;
+  CREATE TABLE journal_seen(source INTEGER NOT NULL, serial INTEGER NOT NULL, ids BLOB NOT NULL, UNIQUE(source, serial));
+)"}};
+
+constexpr std::string EndpointIdentity::*kIdentityFields[] = {
+    &EndpointIdentity::name,    &EndpointIdentity::kind,  &EndpointIdentity::address,       &EndpointIdentity::base,
+    &EndpointIdentity::display, &EndpointIdentity::label, &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};
+
+}  // namespace
+
+std::span<const drivers::sqlite::Migration> migrations() { return kMigrations; }
+
+Result<bool> has_table(Connection& connection, std::string_view name) {
+  return query(connection, "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", name).step();
+}
+
+std::string encode_targets(const std::vector<core::RowId>& targets) {
+  std::string bytes;
+  for (const auto target : targets) core::append_varint(bytes, target);
+  return bytes;
+}
+
+std::vector<core::RowId> decode_targets(std::string_view bytes) {
+  std::vector<core::RowId> targets;
+  for (core::ByteReader reader(bytes); reader.remaining() > 0;) targets.push_back(static_cast<core::RowId>(reader.varint()));
+  return targets;
+}
+
+std::string encode_identity(const EndpointIdentity& identity) {
+  std::string bytes;
+  for (const auto field : kIdentityFields) core::append_sized(bytes, identity.*field);
+  return bytes;
+}
+
+EndpointIdentity decode_identity(std::string_view bytes) {
+  EndpointIdentity identity;
+  core::ByteReader reader(bytes);
+  for (const auto field : kIdentityFields) identity.*field = reader.sized();
+  return identity;
+}
+
+std::vector<std::string> compress_batches(const core::Transaction& transaction) {
+  std::vector<std::string> all;
+  for (const auto& row : transaction.batches) {
+    const auto bytes = row.batch->bytes();
+    const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
+    auto& compressed = all.emplace_back(bound, '\0');
+    compressed.resize(LZ4_compress_default(bytes.data(), compressed.data(), size, bound));
+  }
+  return all;
+}
+
+Result<core::Batch> decompress_batch(std::string_view compressed, std::int64_t bytes) {
+  const auto damaged = core::internal("a batch in the journal is damaged: restore a backup");
+  if (bytes < 0 || bytes > LZ4_MAX_INPUT_SIZE) return damaged;
+  std::string plain(bytes, '\0');
+  if (LZ4_decompress_safe(compressed.data(), plain.data(), static_cast<int>(compressed.size()), static_cast<int>(bytes)) != bytes) return damaged;
+  return core::Batch::parse(std::move(plain));
+}
+
+Result<core::Journal::Snapshot> load_snapshot(Connection& connection) {
+  const auto read_flow = [](const Statement& row) { return core::FlowRow{row.integer(0), row.text(1), row.text(2), offset_at(row, 3), row.integer(4)}; };
+  const auto read_source = [](const Statement& row) {
+    return core::SourceRow{row.integer(0),      row.integer(1), decode_identity(row.text_view(2)),
+                           row.integer(3) != 0, row.text(4),    row.text(5),
+                           row.text(6),         row.text(7),    row.text(8),
+                           row.integer(9)};
+  };
+  const auto read_cursor = [](const Statement& row) {
+    core::CursorRow cursor{row.integer(0), row.integer(1), decode_identity(row.text_view(2)), row.integer(3) != 0, row.text(4), offset_at(row, 5)};
+    for (int column = 6; const auto field : core::CursorCounts::fields()) cursor.counts.*field = row.integer(column++);
+    return cursor;
+  };
+  auto state = connection.use("SELECT epoch FROM journal_state");
+  FLEXI_TRY(state.step());
+  core::Journal::Snapshot snapshot{state.text(0)};
+  FLEXI_TRY(snapshot.flows, collect(connection.use("SELECT * FROM journal_flows ORDER BY id"), read_flow));
+  FLEXI_TRY(snapshot.cursors, collect(connection.use("SELECT * FROM journal_cursors ORDER BY id"), read_cursor));
+  FLEXI_TRY(snapshot.sources, collect(connection.use("SELECT * FROM journal_sources ORDER BY id"), read_source));
+  return snapshot;
+}
+
+}  // namespace flexi::stores::journal
