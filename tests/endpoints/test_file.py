@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Files as they really are: rotated under way, saved by spreadsheets and editors, piped."""
 
+import base64
 import contextlib
+import json
 import os
+import random
 import shutil
 import subprocess
 
 import pytest
 import running  # noqa: F401, I001  where the next ones are
-from copying import copying
+from copying import append_lines, copying
+from payloads import message_of
 from program import BINARY, clean_environment
 from waiting import eventually
 
@@ -146,3 +150,58 @@ def test_stops_while_nothing_is_piped(tmp_path):
         finally:
             process.kill()
             process.wait()
+
+
+def test_lines_are_copied_unchanged(tmp_path):
+    text = "".join(
+        line + "\n"
+        for line in (
+            ' {"a": 1.0} ',
+            " 5",
+            " ",
+            "a\rb\0c",
+            "\ufeffnot the first line",
+            '{"$message":5}',
+            '{"$message":{"text":"a"},"more":1}',
+            '{"$message":{"unknown":1}}',
+            '{"$message":{"text":""}}',
+            '{"$message":{"text":"a\\r"}}',
+            '{"$message":{"text":"{\\n}"}}',
+            '{"$message":{"base64":"/w=="}}',
+            r'{"$message":{"text":"{\"$message\":{\"text\":\"a\"}}"}}',
+        )
+    )
+    (tmp_path / "in").write_bytes(text.encode())
+    copied(tmp_path, "file:in", "file:out")
+    assert (tmp_path / "out").read_bytes() == text.encode()
+
+
+@pytest.mark.parametrize("first", [b"\xef\xbb\xbfa", b"a\0"], ids=["bom", "utf16"])
+def test_any_value_survives_being_written_and_read(first, tmp_path):
+    pieces, generator = [b"\0", b"\r", b"\n", b" ", b"\xff", b"\xef\xbb\xbf", b"1", b"{}", b'"', b"\\"], random.Random(1)
+    values = [first, *(b"".join(generator.choices(pieces, k=generator.randrange(5))) for _ in range(2000))]
+    append_lines(tmp_path / "in", [json.dumps({"$message": {"base64": base64.b64encode(value).decode()}}).encode() for value in values])
+    copied(tmp_path, "file:in", "file:between")
+    assert [message_of(line).body for line in copied(tmp_path, "file:between").split("\n")[:-1]] == values
+
+
+def test_two_copies_append_to_one_file(tmp_path):
+    wanted = {name: [f"{name} {number}" for number in range(80_000)] for name in "ab"}
+    for name, own in wanted.items():
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "in").write_text("\n".join(own))
+    with copying(tmp_path / "a", "file:in", "file:../out") as one, copying(tmp_path / "b", "file:in", "file:../out") as other:
+        one.finish()
+        other.finish()
+    assert sorted(lines(tmp_path / "out"), key=lambda line: line[0]) == wanted["a"] + wanted["b"]
+    assert (tmp_path / ".out.flexiconnect").stat().st_size <= 1 << 20
+
+
+def test_a_stalled_reader_gets_each_line_once(tmp_path):
+    text = b"".join(b"line %d\n" % number for number in range(30_000))
+    (tmp_path / "in").write_bytes(text)
+    os.mkfifo(tmp_path / "pipe")
+    with copying(tmp_path, "file:in", "file:pipe") as copy:
+        eventually(lambda: "its reader is not reading" in copy.said(), "the stall is reported", seconds=20)
+        assert subprocess.check_output(["cat", tmp_path / "pipe"], timeout=30) == text
+        copy.finish()

@@ -2,12 +2,15 @@
 """Tables as they really are: rows committed out of order, columns of one's own, and what is missing."""
 
 import contextlib
+import pathlib
 import subprocess
 
 import psycopg2
 import pytest
 import running  # noqa: F401, I001  where the next ones are
-from copying import copying
+from certificates import Authority
+from copying import append_lines, copy_to_each, copying
+from postgresql import programs
 from postgres_system import Postgres
 from program import BINARY, clean_environment
 from waiting import eventually
@@ -66,7 +69,7 @@ def test_a_row_that_is_committed_late_is_not_skipped(server, tmp_path):
 
 
 def test_a_trigger_makes_it_quick(server, tmp_path):
-    """The one that docs/endpoints.md has."""
+    """The one that docs/connectors/postgres.md has."""
     server.create("told")
     server.run("CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE format('NOTIFY %I', TG_TABLE_NAME); RETURN NULL; END $$")
     server.run("CREATE TRIGGER tell AFTER INSERT ON told EXECUTE FUNCTION tell()")
@@ -154,3 +157,202 @@ def test_check_config_tries_tables_files_and_schedules(server, tmp_path):
     assert run.stderr.count("there is no such table. This would do: CREATE TABLE") == 2
     assert "none.jsonl can't be read: No such file or directory" in run.stderr
     assert "none/out.jsonl can't be written: No such file or directory" in run.stderr
+
+
+def source_file(folder, messages):
+    (folder / "in").write_text("".join(f"{message}\n" for message in messages))
+    return f"file://{folder}/in"
+
+
+def column(server, sql):
+    return [value for (value,) in server.run(sql)]
+
+
+@pytest.mark.parametrize("count", [10, 100], ids=["insert", "copy"])
+@pytest.mark.parametrize("id_type", ["char(36)", "varchar(32)", "uuid", "bytea"])
+def test_id_column_types(server, id_type, count, tmp_path):
+    server.run(f"DROP TABLE IF EXISTS typed; CREATE TABLE typed (id serial, message_id {id_type} UNIQUE, payload char(20))")
+    messages = [f'[{number},\t"\\\\"]' for number in range(count)]
+    for state in ("first", "second"):  # a new data folder delivers the same ids again
+        (tmp_path / state).mkdir()
+        with copying(tmp_path / state, source_file(tmp_path, messages), server.destination("typed")) as copy:
+            copy.finish()
+        assert column(server, "SELECT payload::text FROM typed ORDER BY id") == messages
+
+
+@pytest.mark.parametrize("id_type", ["varchar(31)", "short_text", "bigint"])
+def test_an_id_column_that_is_too_short_is_refused(server, id_type, tmp_path):
+    server.run("DROP TABLE IF EXISTS short; DROP DOMAIN IF EXISTS short_text; CREATE DOMAIN short_text AS varchar(10)")
+    server.run(f"CREATE TABLE short (id serial, message_id {id_type} UNIQUE, payload json)")
+    with copying(tmp_path, source_file(tmp_path, range(100)), server.destination("short")) as copy:
+        eventually(lambda: "cannot hold ids of 32 or more characters" in copy.said(), "it names the problem")
+        server.run("ALTER TABLE short ALTER message_id TYPE text")
+        copy.finish()
+    assert column(server, "SELECT payload FROM short ORDER BY id") == list(range(100))
+
+
+def test_a_value_for_a_generated_column_is_one_dead_letter(server, tmp_path):
+    server.run("CREATE TABLE generated (id int GENERATED ALWAYS AS IDENTITY, message_id text UNIQUE, a numeric, b int)")
+    messages = ['{"a":1}', '{"a":2,"b":1}', '{"a":50,"id":7}', f'{{"a":{10**30}}}']
+    with copying(tmp_path, source_file(tmp_path, messages), server.destination("generated")) as copy:
+        assert copy.wait(60) == 1, copy.said()
+    assert "1 failed" in copy.said()
+    assert "GENERATED ALWAYS" in copy.said()
+    assert column(server, "SELECT a FROM generated ORDER BY id") == [1, 2, 10**30]
+
+
+def test_refused_rows_leave_the_others_in_order(server, tmp_path):
+    server.run("CREATE DOMAIN four AS varchar(4); CREATE TABLE picky (id serial, message_id text UNIQUE, payload four UNIQUE CHECK (payload <> '700'))")
+    server.run("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$")
+    server.run("CREATE TRIGGER refuse BEFORE INSERT ON picky FOR EACH ROW WHEN (NEW.payload = '1500') EXECUTE FUNCTION refuse()")
+    with copying(tmp_path, source_file(tmp_path, [99999, *range(3000), 5]), server.destination("picky")) as copy:
+        assert copy.wait(60) == 1, copy.said()
+    assert "4 failed" in copy.said()
+    assert column(server, "SELECT payload::int FROM picky ORDER BY id") == [number for number in range(3000) if number not in (700, 1500)]
+
+
+def test_a_missing_privilege_waits(server, tmp_path):
+    server.create("guarded")
+    server.run("CREATE ROLE guest LOGIN PASSWORD 'flexi-test-secret'")
+    with copying(tmp_path, source_file(tmp_path, range(100)), server.destination("guarded").replace("//postgres:", "//guest:")) as copy:
+        eventually(lambda: "lacks a privilege" in copy.said(), "it names the problem")
+        server.run("GRANT INSERT, SELECT (message_id) ON guarded TO guest")
+        copy.finish()
+    assert column(server, "SELECT payload FROM guarded ORDER BY id") == list(range(100))
+
+
+def test_schema_changes_while_running(server, tmp_path):
+    server.run("CREATE TABLE growing (message_id text UNIQUE, a int)")
+    with copying(tmp_path, source_file(tmp_path, ['{"a":1}']) + "?follow=yes", server.destination("growing")) as copy:
+        eventually(lambda: column(server, "SELECT a FROM growing") == [1], "the first row arrives")
+        server.run("ALTER TABLE growing ADD COLUMN b int")
+        append_lines(tmp_path / "in", [b'{"a":2,"b":3}'])
+        eventually(lambda: column(server, "SELECT b FROM growing WHERE a = 2") == [3], "the new column is used")
+        server.run("ALTER TABLE growing RENAME TO hidden")
+        append_lines(tmp_path / "in", [b'{"a":3}'])
+        eventually(lambda: "no such table" in copy.said(), "it waits for the table")
+        server.run("ALTER TABLE hidden RENAME TO growing")
+        eventually(lambda: column(server, "SELECT a FROM growing ORDER BY a") == [1, 2, 3], "it resumes")
+        assert copy.stop() == 0, copy.said()
+
+
+def test_a_locked_table_waits_without_piling_up_statements(server, tmp_path):
+    server.create("locked")
+    with transaction(server) as holder:
+        holder.cursor().execute("LOCK locked")
+        with copying(tmp_path, source_file(tmp_path, range(100)), server.destination("locked")) as copy:
+            eventually(lambda: "in time" in copy.said(), "a statement times out")
+            assert len(server.run("SELECT pid FROM pg_locks WHERE NOT granted")) <= 1
+            holder.commit()
+            copy.finish()
+    assert column(server, "SELECT payload FROM locked ORDER BY id") == list(range(100))
+
+
+def test_bytea_holds_the_bytes_themselves(server, tmp_path):
+    values = [bytes(range(256)), b"", None, b'{"$message":{"text":"a"}}', b"x" * 5_000_000]
+    for table in ("blobs", "blobs_copy"):
+        server.run(f"CREATE TABLE {table} (id serial, message_id text UNIQUE, payload bytea)")
+    server.run("INSERT INTO blobs (payload) SELECT unnest(%s::bytea[])", values)
+    with copying(tmp_path, server.source("blobs"), server.destination("blobs_copy")) as copy:
+        eventually(lambda: column(server, "SELECT count(*) FROM blobs_copy") == [len(values)], "all rows arrive")
+        assert copy.stop() == 0, copy.said()
+    assert [value if value is None else bytes(value) for value in column(server, "SELECT payload FROM blobs_copy ORDER BY id")] == values
+
+
+@pytest.mark.parametrize(("read", "written"), [("outer_view", "parent"), ("parent", "child"), ("child", "parent"), ("function_view", "child")])
+def test_late_commits_in_views_and_partitions(server, read, written, tmp_path):
+    server.run("""DROP TABLE IF EXISTS parent CASCADE;
+        CREATE TABLE parent (id serial, payload json) PARTITION BY RANGE (id); CREATE TABLE child PARTITION OF parent DEFAULT;
+        CREATE VIEW inner_view AS TABLE parent; CREATE VIEW outer_view AS TABLE inner_view;
+        CREATE FUNCTION all_rows() RETURNS SETOF parent LANGUAGE sql AS 'TABLE parent'; CREATE VIEW function_view AS SELECT * FROM all_rows()""")
+    out = tmp_path / "out"
+    with transaction(server) as slow, copying(tmp_path, server.source(read) + "?poll=20ms", f"file://{out}") as copy:
+        insert(slow, written, 1)
+        for number in "234":
+            server.run(f"INSERT INTO parent (payload) VALUES ('{number}')")
+            eventually(lambda number=number: number in lines(out), "later rows arrive")
+        slow.commit()
+        eventually(lambda: lines(out) == list("2341"), "the late row arrives")
+        assert copy.stop() == 0, copy.said()
+
+
+def test_a_materialized_view_is_refused(server, tmp_path):
+    server.run("CREATE MATERIALIZED VIEW frozen AS SELECT 1 AS id")
+    with copying(tmp_path, server.source("frozen"), "-") as copy:
+        eventually(lambda: "late commits cannot be detected" in copy.said(), "it gives the reason")
+
+
+def dump_and_restore(server, table):
+    dsn = server.server.dsn_of("postgres")
+    dump = subprocess.check_output([f"{programs()}/pg_dump", "--clean", "--table", table, dsn])
+    subprocess.run([f"{programs()}/psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", dsn], input=dump, check=True, capture_output=True)
+
+
+MAINTENANCE = {
+    "setval": ("SELECT setval('kept_id_seq', max(id)) FROM kept", 1),
+    "setval_next": ("SELECT setval('kept_id_seq', max(id) + 1, false) FROM kept", 1),
+    "reused_numbers": ("DELETE FROM kept WHERE id > 2; SELECT setval('kept_id_seq', max(id)) FROM kept", 5),
+    "refilled": ("TRUNCATE kept RESTART IDENTITY", 30),
+    "vacuum": ("VACUUM FULL kept", 1),
+    "restore": (None, 2),
+}
+
+
+@pytest.mark.parametrize(("statement", "added"), MAINTENANCE.values(), ids=MAINTENANCE)
+def test_only_new_rows_arrive_after_maintenance(server, statement, added, tmp_path):
+    def add_and_read(first, last):
+        server.run(f"INSERT INTO kept (payload) SELECT to_json(generate_series({first}, {last}))")
+        if first == 1:
+            server.run("SELECT setval('kept_id_seq', 20)")
+        with copying(tmp_path, server.source("kept"), "file:out") as copy:
+            eventually(lambda: str(last) in lines(tmp_path / "out"), "the newest row arrives")
+            assert copy.stop() == 0, copy.said()
+        assert lines(tmp_path / "out") == [str(number) for number in range(1, last + 1)]
+
+    server.run("DROP TABLE IF EXISTS kept")
+    server.create("kept")
+    add_and_read(1, 5)
+    if statement:
+        server.run(statement)
+    else:
+        dump_and_restore(server, "kept")
+    add_and_read(6, 5 + added)
+
+
+def test_a_table_with_many_holes_is_replaced_while_running(server, tmp_path):
+    server.run("CREATE TABLE holes AS SELECT generate_series(2, 20000, 2) AS id, 1 AS t; CREATE INDEX ON holes (id)")
+    wanted = [f'{{"id":{number},"t":1}}' for number in range(2, 20001, 2)]
+    with copying(tmp_path, server.source("holes") + "?poll=20ms", "file:out") as copy:
+        eventually(lambda: lines(tmp_path / "out") == wanted, "all rows arrive")
+        server.run("DROP TABLE holes; CREATE TABLE holes AS SELECT 1 AS id")
+        eventually(lambda: lines(tmp_path / "out") == [*wanted, '{"id":1}'], "the new table is read from its start")
+        assert copy.stop() == 0, copy.said()
+
+
+def test_stops_while_the_server_is_frozen(server, tmp_path):
+    server.create("stalled")
+    server.run("INSERT INTO stalled (payload) VALUES ('1')")
+    with copying(tmp_path, server.source("stalled") + "?poll=10ms", "file:out") as copy:
+        eventually(lambda: lines(tmp_path / "out") == ["1"], "it reads")
+        server.server.freeze()
+        try:
+            with copying(tmp_path, source_file(tmp_path, [2]), server.destination("stalled")) as writer:
+                eventually(lambda: "can't be reached" in writer.said(), "the destination times out")
+                writer.stop()
+            assert copy.stop() == 0, copy.said()
+        finally:
+            server.server.thaw()
+
+
+def test_client_certificate_and_channel_binding(server, tmp_path):
+    Authority(tmp_path / "tls").sign("certified", "DNS:localhost")
+    server.run("CREATE ROLE certified LOGIN SUPERUSER PASSWORD 'flexi-test-secret'")
+    server.create("bound")
+    rules = pathlib.Path(*column(server, "SHOW hba_file"))
+    rules.write_text("hostssl all certified 127.0.0.1/32 scram-sha-256 clientcert=verify-full\n" + rules.read_text())
+    rules.with_name("clients.pem").write_bytes((tmp_path / "tls/ca.pem").read_bytes())
+    server.run("ALTER SYSTEM SET ssl_ca_file = 'clients.pem'")
+    server.run("SELECT pg_reload_conf()")
+    url = server.destination("bound").replace("//postgres:", "//certified:") + "?sslmode=require&channel_binding=require"
+    tries = [(url, "refuses the login"), (f"{url}&sslcert={tmp_path}/tls/certified.pem&sslkey={tmp_path}/tls/certified.key", None)]
+    copy_to_each(tmp_path, tries, "flexi-test-secret")
