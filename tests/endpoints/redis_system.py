@@ -43,7 +43,14 @@ class Redis(System):
 
     def start(self) -> None:
         options = {"bind": "127.0.0.1", "port": self.port, "dir": self.folder, "appendonly": "yes", "appendfsync": "always", "save": ""} | self.options
-        words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
+        self.launch([word for name, value in options.items() for word in (f"--{name}", str(value))])
+
+    def start_as_sentinel(self) -> None:
+        config = self.folder / "sentinel.conf"
+        config.write_text(f"bind 127.0.0.1\nport {self.port}\ndir {self.folder}\n")
+        self.launch([str(config), "--sentinel"])
+
+    def launch(self, words: list[str]) -> None:
         with (self.folder / "server.log").open("ab") as log:
             self.process = subprocess.Popen([*DIES_WITH_US, "redis-server", *words], stdout=log, stderr=log)
         eventually(lambda: not away(self.client.ping), "redis-server answers")

@@ -8,7 +8,8 @@ import subprocess
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 from certificates import Authority
-from copying import copy_to_each, copying
+from copying import append_lines, copy_to_each, copying
+from frozen_server import stop_while_frozen
 from mqtt_system import Mqtt
 from system import Message
 from waiting import eventually
@@ -49,7 +50,7 @@ def test_nothing_is_acknowledged_before_our_queue_has_it(mqtt, tmp_path):
         with locked(tmp_path):
             before = log.read_text().count("Received PUBACK from between")
             mqtt.put("between", [Message(b'{"n":2}')])
-            eventually(lambda: "a source waits for the queue" in copy.said(), "it has read the message, and can't keep it")
+            eventually(lambda: "records cannot be saved" in copy.said(), "it has read the message, and can't keep it")
             copy.kill()
             assert log.read_text().count("Received PUBACK from between") == before
     with copying(tmp_path, mqtt.source("between"), f"file://{out}") as copy:
@@ -79,6 +80,58 @@ def test_a_restart_of_the_server_loses_nothing(mqtt, tmp_path):
         mqtt.put("restart", [Message(body) for body in bodies[300:]])
         eventually(lambda: {message.body for message in mqtt.read("behind")} == set(bodies), "all have come")
         assert copy.stop() == 0, copy.said()
+
+
+@pytest.mark.parametrize("version", ["5", "3.1.1"])
+def test_a_retained_message_arrives_once(mqtt, tmp_path, version):
+    topic, out, wanted = f"retained/{version}", tmp_path / "out.jsonl", [b"0"]
+    mqtt.reader.publish(topic, b"0", qos=1, retain=True).wait_for_publish()
+    for start in (1, 2, 3):
+        with copying(tmp_path, f"mqtt://127.0.0.1:{mqtt.port}/{topic}?version={version}", f"file://{out}") as copy:
+            eventually(lambda start=start: (mqtt.folder / "server.log").read_text().count(f"{topic} (QoS 1)") == start, "it has subscribed")
+            wanted.append(b"%d" % start)
+            mqtt.put(topic, [Message(wanted[-1])])
+            eventually(lambda: wanted[-1] in lines(out), "the live message has arrived")
+            assert copy.stop() == 0, copy.said()
+    assert lines(out) == wanted
+
+
+def test_a_control_character_in_a_header_fails_only_that_message(mqtt, tmp_path):
+    append_lines(tmp_path / "in.jsonl", [b"1", rb'{"$message":{"headers":{"note":"a\tb"},"json":2}}', b"3"])
+    with copying(tmp_path, f"file://{tmp_path}/in.jsonl", mqtt.destination("tab")) as copy:
+        copy.wait(30)
+    assert "1 failed" in copy.said()
+    assert mqtt.read("tab") == [Message(b"1"), Message(b"3")]
+
+
+def test_a_server_without_qos_1_is_reported(mqtt, tmp_path):
+    system = Mqtt(tmp_path)
+    system.extra = f"listener {(port := system.ports.take())} 127.0.0.1\nallow_anonymous true\nmax_qos 0\n"
+    system.start()
+    try:
+        with copying(tmp_path, f"mqtt://127.0.0.1:{port}/in", f"mqtt://127.0.0.1:{port}/out") as copy:
+            eventually(lambda: "grants only QoS 0" in copy.said(), "the source warns")
+            system.put("in", [Message(b"1")])
+            eventually(lambda: "does not allow QoS 1" in copy.said(), "the destination waits")
+            assert "dead-lettered" not in copy.said()
+    finally:
+        system.end()
+
+
+def test_a_lost_session_is_reported(mqtt, tmp_path):
+    mqtt.create("forgotten")
+    with copying(tmp_path, mqtt.source("forgotten"), f"file://{tmp_path}/out.jsonl") as copy:
+        eventually(lambda: (mqtt.folder / "server.log").read_text().count("Sending SUBACK to forgotten") == 2, "it has subscribed")
+        mqtt.put("forgotten", [Message(b"1")])
+        eventually(lambda: lines(tmp_path / "out.jsonl"), "the message has arrived")
+        assert "no longer has the session" not in copy.said()
+        mqtt.kill()
+        mqtt.start()
+        eventually(lambda: "no longer has the session" in copy.said(), "the loss is reported")
+
+
+def test_stops_while_the_server_is_frozen(mqtt, tmp_path):
+    stop_while_frozen(mqtt, mqtt.process, tmp_path)
 
 
 def test_login_and_certificate(tmp_path):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What only NATS has: streams that forget ids, logins, TLS, and `check-config --connect`, which tries an address."""
 
-import collections
 import contextlib
 import subprocess
 import time
@@ -10,7 +9,7 @@ import certificates
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 import nats_users
-from copying import copying, kill_behind_a_delivery
+from copying import append_lines, copying, kill_behind_a_delivery
 from nats_system import Nats
 from program import BINARY, clean_environment
 from system import Message
@@ -66,16 +65,15 @@ def test_each_who_reads_a_stream_gets_all_of_it(nats, tmp_path):
 def test_a_stream_that_has_forgotten_the_ids_stores_once(nats, tmp_path):
     nats.ask(lambda _, jetstream: jetstream.add_stream(name="orders", subjects=["orders"], duplicate_window=0.1))
     source = tmp_path / "in.jsonl"
-    source.write_bytes(b"".join(message.body + b"\n" for message in numbered(3000)))
-    for kill in range(3):
-        with copying(tmp_path, f"file://{source}", nats.destination("orders")) as copy:
-            eventually(lambda kill=kill: len(nats.read("orders")) > 700 * kill, "it goes on")
+    bodies = [message.body for message in numbered(3000)]
+    for first in (0, 1000, 2000):
+        append_lines(source, bodies[first : first + 1000])
+        with copying(tmp_path, f"file://{source}?follow=yes", nats.destination("orders")) as copy:
+            eventually(lambda first=first: len(nats.read("orders")) > first, "it goes on")
             copy.kill()
     with copying(tmp_path, f"file://{source}", nats.destination("orders")) as copy:
-        assert copy.wait(60) == 0, copy.said()
-    counts = collections.Counter(message.body for message in nats.read("orders"))
-    assert len(counts) == 3000
-    assert max(counts.values()) == 1
+        copy.finish()
+    assert [message.body for message in nats.read("orders")] == bodies
 
 
 def test_what_it_took_without_our_queue_is_stored_once_too(nats, tmp_path):

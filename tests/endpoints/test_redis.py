@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 from certificates import Authority
-from copying import copy_to_each, copying
+from copying import append_lines, copy_to_each, copying
 from gate import Gate
 from program import BINARY, clean_environment
 from redis_system import Redis
@@ -45,10 +45,11 @@ def test_is_stored_once_though_the_answer_was_lost(server, tmp_path):
             eventually(lambda: stored.xlen("answers") > 1, "Redis has stored some")
             copy.kill()
         gate.heal()
+        append_lines(source, bodies(51)[50:])
         with copying(tmp_path, *addresses) as copy:
-            eventually(lambda: stored.xlen("answers") >= 50, "all are there")
+            eventually(lambda: stored.xlen("answers") >= 51, "all are there")
             assert copy.stop() == 0, copy.said()
-    assert sorted(message.body for message in server.read("answers")) == sorted(bodies(50))
+    assert [message.body for message in server.read("answers")] == bodies(51)
 
 
 def test_takes_over_what_another_consumer_left(server, tmp_path):
@@ -165,7 +166,16 @@ def test_finds_the_node_of_a_cluster(tmp_path):
         source.write_bytes(b"\n".join(bodies(10)))
         with copying(tmp_path, f"file://{source}", nodes[0].destination("orders")) as copy:
             assert copy.wait(30) == 0, copy.said()
-        assert sorted(message.body for message in nodes[1].read("orders")) == bodies(10)  # what was sent to the other node first may come last
+        assert [message.body for message in nodes[1].read("orders")] == bodies(10)
+
+        slot, owner = first.execute_command("CLUSTER", "KEYSLOT", "moving"), first.execute_command("CLUSTER", "MYID")
+        eventually(lambda: owner in second.execute_command("CLUSTER", "NODES"), "the second node knows the first")
+        second.execute_command("CLUSTER", "SETSLOT", slot, "MIGRATING", owner)
+        with copying(tmp_path, f"file://{source}", nodes[1].destination("moving")) as copy:
+            eventually(lambda: "ASK" in copy.said(), "messages wait during the migration")
+            second.execute_command("CLUSTER", "SETSLOT", slot, "STABLE")
+            copy.finish()
+        assert [message.body for message in nodes[1].read("moving")] == bodies(10)
     finally:
         for node in nodes:
             node.kill()

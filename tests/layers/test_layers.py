@@ -12,7 +12,7 @@ DRIVERS = {"mongoc/mongoc.h": {"stores/mongo"}, "bson/bson.h": {"stores/mongo"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
            "cctz/time_zone.h": {"connectors/cron"}, "cctz/civil_time.h": {"connectors/cron"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
-           "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "hiredis/hiredis.h": {"connectors/redis"}, "mosquitto.h": {"connectors/mqtt"}}
+           "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}}
 
 
 def sources():

@@ -15,7 +15,7 @@ namespace flexi::connectors::nats {
 using drivers::nats::Server;
 using drivers::tcp::Clock;
 
-/// A connection that writes whole batches and parses messages in place. (libnats allocates, locks and changes threads for each message.)
+/// A connection that writes whole batches and parses messages in place. README.md explains why this is not libnats.
 /// Operations are buffered until send() or until a read has to wait. It stays usable after permission_denied, and after no other error.
 /// Lifetime/threads: one thread, which it blocks; `server` outlives it
 class Client {

@@ -11,7 +11,7 @@
 // Keys, all in the stream's cluster slot. PREFIX is "flexiconnect:{stream}:action".
 //   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed by a long outage.
 //   PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks also cover other writers: a restore,
-//                         `--restart`, another member of a source's group.
+//                         a new data folder, another member of a source's group.
 //   PREFIX:ID             An empty string for each Outgoing::by_id record.
 //
 // An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random token of the pass that
