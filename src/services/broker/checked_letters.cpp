@@ -21,9 +21,9 @@ core::awaitable<Result<void>> CheckedLetters::replay(core::DeadLetterKey key, st
   if (auto fits = check_size(given.value().payload, rules_.max_payload_bytes); !fits) co_return fits.error();
   core::Request message;
   message.id = letter.value().id;
-  message.action = letter.value().action;
+  key.action = letter.value().action;
+  message.action = key.action.substr(0, key.action.find('@'));  // a caller's key belongs to the action, not to one of its destinations
   message.payload = std::move(given.value().payload);
-  key.action = message.action;
   auto replayed = co_await letters_.replay(std::move(key), std::move(given.value().text), context);
   if (!replayed || !rules_.idempotency || letter.value().is_request) co_return replayed;
   // Behind the replay, and whatever comes of it: where the key still stands for the old payload, the destinations tell the two apart.
