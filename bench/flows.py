@@ -40,11 +40,11 @@ class FlowServer(Server):
         self.settings.write_text(LIMITS + actions)
         self.call("POST", "/system/reload")
 
-    def latency(self, method: str, path: str, body: str = "", until: Callable[[], bool] | None = None) -> list[float]:
-        """p50 and p99 in milliseconds of one request at a time: 500 of them, or as many as fit before `until` holds."""
+    def latency(self, method: str, path: str, body: str = "", until: Callable[[], bool] | None = None, count: int = 500) -> list[float]:
+        """p50 and p99 in milliseconds of one request at a time: `count` of them, or as many as fit before `until` holds."""
         times: list[float] = []
         deadline = time.monotonic() + TIMEOUT_SECONDS
-        while len(times) < (2 if until else 500) or (until and not until() and time.monotonic() < deadline):
+        while len(times) < (2 if until else count) or (until and not until() and time.monotonic() < deadline):
             start = time.monotonic()
             self.call(method, path, body)
             times.append((time.monotonic() - start) * 1000)
@@ -101,7 +101,7 @@ def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[
         with FlowServer(binary, folder, action(webhook)) as server:
             if (state := server.call("GET", f"/receipts/{ids[0]}")["state"]) != "queued":
                 sys.exit(f"the receipt of a pending message says {state}")
-            receipt_ms = server.latency("GET", f"/receipts/{ids[0]}")[0]
+            receipt_ms = server.latency("GET", f"/receipts/{ids[0]}", count=20)[0]
             start = time.monotonic()
             server.reload(action(f"file:{output}"))
             wait_until(lambda: size_of(output) >= size_of(given), "the backlog to drain")

@@ -997,12 +997,143 @@ paths:
                       changed: {type: array, items: {type: string}, description: Actions}
                       removed: {type: array, items: {type: string}, description: Actions}
                       needs_restart: {type: array, items: {type: string}, description: Settings that hold from the next start on}
+                      notes: {type: array, minItems: 1, items: {type: string}, description: "Parked backlogs, backlogs that follow a changed address, and waiting sources"}
                     additionalProperties: false
                 additionalProperties: false
         "400": {$ref: "#/components/responses/InvalidArgument"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/PermissionDenied"}
         "409": {$ref: "#/components/responses/Conflict"}
+
+  /backlogs:
+    get:
+      tags: [administration]
+      operationId: listBacklogs
+      summary: List the backlog of each destination, including parked ones
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      responses:
+        "200":
+          description: The same rows as in `GET /system`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {$ref: "#/components/schemas/Destinations"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+
+  /backlogs/reassign:
+    post:
+      tags: [administration]
+      operationId: reassignBacklog
+      summary: Append a parked backlog, with its delayed messages and dead letters, to a configured destination
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label, to]
+              properties:
+                label: {type: string, description: The parked backlog}
+                to: {type: string, description: The label of a configured destination of any action}
+              additionalProperties: false
+            example: {label: orders@erp, to: orders@billing}
+      responses:
+        "200": {$ref: "#/components/responses/BacklogMoved"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /backlogs/discard:
+    post:
+      tags: [administration]
+      operationId: discardBacklog
+      summary: Delete the pending and delayed messages of a parked backlog
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string, description: The parked backlog}
+              additionalProperties: false
+            example: {label: orders@erp}
+      responses:
+        "200": {$ref: "#/components/responses/BacklogMoved"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /sources:
+    get:
+      tags: [administration]
+      operationId: listSources
+      summary: List the sources and their states
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      responses:
+        "200":
+          description: The same rows as in `GET /system`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {$ref: "#/components/schemas/Sources"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+
+  /sources/resume:
+    post:
+      tags: [administration]
+      operationId: resumeSource
+      summary: Start a waiting source; exactly one of `from` and `fresh` is required
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string, description: The waiting source}
+                from: {type: string, description: The label of the former source whose position it takes over}
+                fresh: {type: boolean, description: Start as a new source}
+              additionalProperties: false
+            example: {label: orders@shop, fresh: true}
+      responses:
+        "200": {$ref: "#/components/responses/Administered"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /lab/runs:
     post:
@@ -1345,6 +1476,24 @@ components:
               - $ref: "#/components/schemas/EmptyEnvelope"
               - $ref: "#/components/schemas/RefusedEnvelope"
           example: {error: false, message: logged}
+    BacklogMoved:
+      description: All of the backlog, or as much as the request's time allowed
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error, message, data]
+            properties:
+              error: {const: false}
+              message: {type: string}
+              data:
+                type: object
+                required: [messages, more]
+                properties:
+                  messages: {type: integer, minimum: 0}
+                  more: {type: boolean, description: "Some are left: repeat the request"}
+                additionalProperties: false
+            additionalProperties: false
     Swept:
       description: How many letters it was, and whether there are more
       content:
@@ -1681,7 +1830,7 @@ components:
       required: [id, state]
       properties:
         id: {type: string, description: "As it is stored: a key of an authenticated caller's has its scope before it"}
-        state: {type: string, enum: [stored, queued, spooled, dead_lettered, expired, discarded, unknown]}
+        state: {type: string, enum: [stored, filtered, queued, spooled, dead_lettered, expired, discarded, unknown]}
         action: {type: string}
         where: {type: string, description: "logger, mail, queue, listener (being handled), spool, …"}
         reason: {type: string, description: Why it is not stored}
@@ -1700,7 +1849,7 @@ components:
             required: [destination, state, attempts]
             properties:
               destination: {type: string, description: Its address without login and options}
-              state: {type: string, enum: [stored, queued, spooled, dead_lettered, expired, discarded, unknown]}
+              state: {type: string, enum: [stored, filtered, queued, spooled, dead_lettered, expired, discarded, unknown]}
               reason: {type: string, description: Why the last attempt failed}
               attempts: {type: integer, minimum: 0, description: That failed}
               at: {type: string, format: date-time}
@@ -1710,7 +1859,7 @@ components:
       additionalProperties: false
     LedgerLine:
       type: object
-      required: [accepted, stored, dead_lettered, discarded, expired, in_flight, duplicates, redelivered, unaccounted]
+      required: [accepted, stored, dead_lettered, discarded, expired, in_flight, duplicates, redelivered, filtered, unaccounted]
       properties:
         action: {type: string}
         way: {type: string}
@@ -1722,6 +1871,7 @@ components:
         in_flight: {type: integer, description: "Queued, spooled, or being handled"}
         duplicates: {type: integer, description: "Beside the account: the same id again"}
         redelivered: {type: integer, description: "Beside the account: attempts after the first"}
+        filtered: {type: integer, description: The part of `stored` that an action's `when` left out}
         unaccounted: {type: integer, description: "accepted minus the five; above 0: lost"}
     Ledger:
       allOf:
@@ -1826,7 +1976,7 @@ components:
       additionalProperties: false
     System:
       type: object
-      required: [version, role, pid, started_at, uptime_seconds, readiness, listening, quantiles, actions, queue, stores, services, peers, sources, destinations]
+      required: [version, role, pid, started_at, uptime_seconds, readiness, listening, quantiles, actions, queue, stores, services, peers, sources, destinations, quotas]
       properties:
         version: {type: string}
         role: {type: string, description: all-in-one or the service's command}
@@ -1870,6 +2020,7 @@ components:
                 dead_letters: {type: integer, minimum: 0}
                 bytes: {type: integer, minimum: 0}
                 oldest_seconds: {type: [integer, "null"], description: Age of the oldest that waits}
+                fill: {type: number, minimum: 0, description: "The largest share of its quota that an action uses in the request queue; see `quotas` for journals"}
                 overdue: {$ref: "#/components/schemas/Overdue"}
               additionalProperties: false
             - type: object
@@ -1913,31 +2064,21 @@ components:
           description: >-
             Each replica of each service, asked by itself where it is not in this process. At a service alone: what it says of itself.
           items: {$ref: "#/components/schemas/SystemServiceRow"}
-        sources:
+        sources: {$ref: "#/components/schemas/Sources"}
+        destinations: {$ref: "#/components/schemas/Destinations"}
+        quotas:
           type: array
-          description: Where messages of other systems come from
+          description: Each action's largest backlog in the journal, including dead letters; parked backlogs do not count
           items:
             type: object
-            required: [action, source, taken, state]
-            properties:
-              action: {type: string, description: Whose messages they become}
-              source: {type: string, description: Its address without login and options}
-              taken: {type: integer, minimum: 0, description: Messages since the start}
-              state: {type: string, enum: [read, failing, ended]}
-              because: {type: string, description: Why it can't be read}
-            additionalProperties: false
-        destinations:
-          type: array
-          description: Where messages of actions with `to` go
-          items:
-            type: object
-            required: [action, destination, delivered, state]
+            required: [action, messages, bytes, max_messages, max_bytes, full]
             properties:
               action: {type: string}
-              destination: {type: string, description: Its address without login and options}
-              delivered: {type: integer, minimum: 0, description: Messages since the start}
-              state: {type: string, enum: [ok, failing]}
-              because: {type: string, description: Why it takes none. They wait}
+              messages: {type: integer, minimum: 0}
+              bytes: {type: integer, minimum: 0}
+              max_messages: {type: integer}
+              max_bytes: {type: integer}
+              full: {type: boolean, description: Its sources are paused and its callers are refused}
             additionalProperties: false
         peers:
           type: array
@@ -1961,6 +2102,40 @@ components:
                   additionalProperties: false
             additionalProperties: false
       additionalProperties: false
+    Sources:
+      type: array
+      description: The entries of all actions' `from`
+      items:
+        type: object
+        required: [action, source, label, taken, duplicates, state]
+        properties:
+          action: {type: string}
+          source: {type: string, description: "Its name, or else its address without login and options"}
+          label: {type: string, example: orders@shop}
+          taken: {type: integer, minimum: 0, description: "Messages since the start, including duplicates"}
+          duplicates: {type: integer, minimum: 0}
+          state: {type: string, enum: [read, failing, ended, waiting]}
+          because: {type: string, description: Why it is failing or waiting}
+          last_loss: {type: string, description: The latest report of messages that were removed before they were read}
+          last_loss_at: {type: string, format: date-time}
+        additionalProperties: false
+    Destinations:
+      type: array
+      description: The entries of all actions' `to`, and former ones that still hold messages
+      items:
+        type: object
+        required: [action, destination, label, delivered, pending, delayed, dead_letters, state]
+        properties:
+          action: {type: string}
+          destination: {type: string, description: "Its name, or else its address without login and options"}
+          label: {type: string, example: orders@erp}
+          delivered: {type: integer, minimum: 0, description: Messages since the start}
+          pending: {type: integer, minimum: 0, description: "Undelivered messages in the journal. Those in RabbitMQ are counted in `queue.queues`"}
+          delayed: {type: integer, minimum: 0, description: Messages in the journal that are not due yet}
+          dead_letters: {type: integer, minimum: 0, description: In the journal}
+          state: {type: string, enum: [ok, failing, parked]}
+          because: {type: string, description: Why it is failing or parked}
+        additionalProperties: false
     SystemServiceRow:
       oneOf:
         - type: object

@@ -18,6 +18,7 @@ RESOLVER = jsonschema.RefResolver.from_schema(DOCUMENT)
 ROUTES = {"post /", "get /", "post /handle", "post /log-gRPC", "post /authenticate", "post /log", "post /send", "post /actions/{action}", "post /hooks/{action}", "get /logs", "get /logs/{id}", "get /logs/count", "get /logs/tail", "get /receipts/{id}", "get /ledger",
           "get /mails", "get /mails/{id}", "delete /mails/{id}", "post /mails/{id}/release", "get /users", "post /users", "get /users/{id}", "put /users/{id}", "delete /users/{id}",
           "post /users/{id}/password", "get /me", "get /dlq", "get /dlq/{id}",
+          "get /backlogs", "post /backlogs/reassign", "post /backlogs/discard", "get /sources", "post /sources/resume",
           "post /dlq/{id}/replay", "delete /dlq/{id}", "post /dlq/replay", "delete /dlq", "post /lab/runs", "get /system", "post /system/reload", "get /system/alerts", "post /system/alerts/try", "get /ping", "get /healthz", "get /readyz", "get /metrics", "get /openapi.yaml"}
 
 
@@ -110,6 +111,8 @@ def test_every_operation_answers_as_documented(http, existing, method, path):
         assert set(statuses) == {200}  # an id that nobody knows is `unknown`
     elif path == "/hooks/{action}":
         assert set(statuses) == {404}  # nobody sends webhooks here; test_webhooks.py has those that do
+    elif path.startswith(("/backlogs/", "/sources/")):
+        assert set(statuses) == {404}  # nothing is parked or waiting here; test_flow_administration.py checks the other answers
     elif "{id}" in path and method != "delete" and "release" not in path and "replay" not in path:
         assert statuses[0] == 200 and 404 in statuses
     elif "{id}" not in path:

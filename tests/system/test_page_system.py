@@ -99,6 +99,20 @@ def test_what_waits_for_a_dead_service_is_said(system, own):
 
 
 @PAGE_ALONE
+def test_a_parked_backlog_is_shown(system, own):
+    settings = own.folder / "flexiconnect.toml"
+    with own.client() as client:
+        settings.write_text('[actions.orders]\nto = [{ name = "erp", url = "file:missing/out" }]\n')
+        envelope(client.post("/system/reload"), 200)
+        envelope(client.post("/handle", json={"action": "orders", "orders": {"n": 1}}), 202)
+        system.driver.find_element("css selector", "#system-tables summary").click()
+        eventually(lambda: "1 of 1,000,000" in system.text("system-tables"), "its quota is listed")
+        settings.write_text("")
+        envelope(client.post("/system/reload"), 200)
+    eventually(lambda: "The backlog of orders@erp (1) is parked" in system.text("system-problems"), "it is named")
+
+
+@PAGE_ALONE
 @pytest.mark.parametrize("own", [{"FLEXI_WS_LISTEN": "127.0.0.1:0"}], indirect=True)
 def test_the_page_has_the_transports_that_the_server_names(page, own):  # noqa: F811
     with own.client() as client:

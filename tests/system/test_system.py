@@ -61,7 +61,7 @@ def test_the_queue_and_its_dead_letters(make_instance):
     """Nobody listens where the action leads, so the queue keeps the message."""
     instance = make_instance(settings={"FLEXI_ACTIONS_DO_URL": "http://127.0.0.1:1/", "FLEXI_QUEUE_RETRY_DELAY": "1h", "FLEXI_QUEUE_MAX_RETRY_DELAY": "1h"}).start()
     with instance.client() as client:
-        assert system(client)["queue"] == {"kind": "embedded", "depth": 0, "dead_letters": 0, "bytes": 0, "oldest_seconds": None, "overdue": []}
+        assert system(client)["queue"] == {"kind": "embedded", "depth": 0, "dead_letters": 0, "bytes": 0, "oldest_seconds": None, "fill": 0, "overdue": []}
         for number in range(3):
             envelope(client.post("/handle", json={"action": "do", "via": "amqp", "ack": "accepted", "do": {"n": number}}), 202)
         waiting = eventually(lambda: (found := system(client)["queue"])["depth"] == 3 and found, "three wait")

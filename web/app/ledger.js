@@ -29,7 +29,7 @@ function sum(ledger) {
 }
 
 function linesTable(lines) {
-  const columns = ["accepted", ...ends, "duplicates", "redelivered"];
+  const columns = ["accepted", ...ends, "duplicates", "redelivered", "filtered"];
   return h("table", { className: "table" },
     h("thead", {}, h("tr", {}, h("th", { scope: "col" }, words.action), h("th", { scope: "col" }, words.way), ...columns.map((name) => h("th", { scope: "col", className: "number" }, words.names[name])))),
     h("tbody", {}, ...lines.map((line) => h("tr", {}, h("th", { scope: "row" }, line.action ?? ""), h("td", { className: "mono" }, line.way ?? ""), ...columns.map((name) => h("td", { className: "number" }, number(line[name])))))));

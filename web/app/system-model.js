@@ -61,7 +61,10 @@ function waitingFor(action, queue) {
 }
 
 /** Systems of others that messages of an action come from, or go to. */
-const ends = (rows, kind) => list(rows).map((row) => ({ action: row.action, address: row[kind], count: row.taken ?? row.delivered, well: row.state !== "failing", why: row.because ?? "" }));
+const ends = (rows, kind) => list(rows).map((row) => ({
+  action: row.action, address: row[kind], label: row.label, state: row.state, count: row.taken ?? row.delivered, backlog: (row.pending ?? 0) + (row.delayed ?? 0),
+  well: !["failing", "waiting", "parked"].includes(row.state), why: row.because ?? "", loss: row.last_loss,
+}));
 
 export function modelOf(system) {
   const services = new Map();
@@ -85,12 +88,22 @@ export function modelOf(system) {
     .map(({ via, of }) => ({ via, rate: of.reduce((sum, way) => sum + way.calls_per_second_10s, 0), well: of.some((way) => way.state === "healthy") && (via !== "amqp" || queue?.well !== false) }));
   return {
     role: system.role, version: system.version, uptime: system.uptime_seconds, listening: list(system.listening), rate: ways.reduce((sum, way) => sum + way.rate, 0),
-    ways, queue, services: all, stores: [...stores.values()], sources, destinations,
-    problems: [...failing(system.readiness), ...problemsOf(all, [...stores.values()], queue), ...endsDown(sources, words.sourceDown), ...endsDown(destinations, words.destinationDown), ...list(system.queue?.overdue).map(overdue)],
+    ways, queue, services: all, stores: [...stores.values()], sources, destinations, quotas: list(system.quotas),
+    problems: [...failing(system.readiness), ...problemsOf(all, [...stores.values()], queue), ...flowProblems(sources, destinations, list(system.quotas)), ...list(system.queue?.overdue).map(overdue)],
   };
 }
 
-const endsDown = (rows, say) => rows.filter(({ well }) => !well).map(({ action, address, why }) => say(action, address, why));
+function flowProblems(sources, destinations, quotas) {
+  const inState = (rows, wanted) => rows.filter(({ state }) => state === wanted);
+  return [
+    ...inState(sources, "failing").map(({ action, address, why }) => words.sourceDown(action, address, why)),
+    ...inState(sources, "waiting").map(({ label, why }) => words.sourceWaiting(label, why)),
+    ...sources.filter(({ loss }) => loss).map(({ label, loss }) => words.sourceLost(label, loss)),
+    ...inState(destinations, "failing").map(({ action, address, why }) => words.destinationDown(action, address, why)),
+    ...inState(destinations, "parked").filter(({ backlog }) => backlog).map(({ label, backlog, why }) => words.parked(label, backlog, why)),
+    ...quotas.filter(({ full }) => full).map(({ action }) => words.quotaFull(action)),
+  ];
+}
 
 /** What waits longer than usual, and for whom. */
 function overdue({ action, messages, oldest_seconds: oldest }) {

@@ -39,8 +39,10 @@ export function systemTables() {
         model.services.flatMap((service) => service.replicas.map((replica) => ({ service: service.name, ...replica })))),
       table(t.stores, [[t.store, (row) => words.kinds[row.kind] ?? row.kind], [t.holds, (row) => [...row.names].map((each) => words.stores[each] ?? each).join(", ")], [t.address, (row) => row.address], [t.state, (row) => row.why || words.states.healthy]], model.stores),
       ...(model.queue ? [table(t.queue, [[t.store, (row) => words.queues[row.kind] ?? t.queue], [t.state, (row) => row.why || words.states.healthy], [t.waiting, (row) => row.depth, true], [t.spooled, (row) => row.spooled, true], [t.dead, (row) => row.dead, true]], [model.queue])] : []),
-      ...[[t.sources, model.sources], [t.receivers, model.destinations]].filter(([, rows]) => rows.length).map(([title, rows]) =>
-        table(title, [[t.action, (row) => row.action], [t.address, (row) => row.address], [t.state, (row) => row.why || words.states.healthy], [t.messages, (row) => row.count.toLocaleString(), true]], rows)),
+      ...[[t.sources, model.sources], [t.receivers, model.destinations, [t.waiting, (row) => row.backlog.toLocaleString(), true]]].filter(([, rows]) => rows.length).map(([title, rows, ...more]) =>
+        table(title, [[t.action, (row) => row.action], [t.address, (row) => row.address], [t.state, (row) => row.why || words.states.healthy], [t.messages, (row) => row.count.toLocaleString(), true], ...more], rows)),
+      ...(model.quotas.length ? [table(t.quotas, [[t.action, (row) => row.action], [t.state, (row) => (row.full ? t.full : words.states.healthy)],
+        [t.messages, (row) => t.usage(row.messages, row.max_messages), true], [t.bytes, (row) => t.usage(row.bytes, row.max_bytes), true]], model.quotas)] : []),
       ...(system.peers?.length ? [table(t.peers, [[t.peer, (row) => row.peer], [t.address, (row) => row.address], [t.state, (row) => row.because ?? words.states[row.state] ?? row.state], [t.calls, (row) => row.calls?.toLocaleString(), true]],
         system.peers.flatMap(({ peer, addresses }) => addresses.map((address) => ({ peer, ...address }))))] : []));
     const places = content.querySelectorAll(".scroll");

@@ -249,11 +249,11 @@ TEST(Settings, NothingIsRemovedOrForgottenByANumberWhoseUnitIsMissing) {
     const auto has = [&](const char* word) { return setting.key.find(word) != std::string::npos; };
     if (!has("retention") && !has("remember") && !has("keep_ids") && !has("ttl")) continue;
     found.insert(setting.key);
-    Environment environment({{setting.env.c_str(), "30"}});
+    Environment environment({{setting.env.c_str(), "30"}, {"FLEXI_ACTIONS_RESIZE_TO", "file:out"}});
     EXPECT_NE(problems_of(load_settings(Role::all_in_one, "", {}).problems).find(setting.env + ": must name its unit: 30"), std::string::npos) << setting.key;
   }
   EXPECT_EQ(found, (std::set<std::string>{"idempotency.ttl", "logs.retention_age", "logs.retention_max_bytes", "mailbox.remember_removed", "mailbox.retention_age", "mailbox.retention_max_bytes", "mongo.retention",
-                                          "queue.keep_ids", "sent_mails.remember"}));
+                                          "queue.keep_ids", "sent_mails.remember", "actions.resize.retention", "actions.resize.retention_max_bytes"}));
 }
 
 TEST(Settings, ANumberTakenForMillisecondsIsAWarning) {

@@ -77,8 +77,8 @@ JournalTotals journal_totals(const pipeline::Status& status) {
   for (auto& destination : status.destinations) {
     totals.depth += destination.counts.pending + destination.counts.delayed;
     totals.dead_letters += destination.counts.dead;
+    totals.bytes += destination.counts.pending_bytes + destination.counts.held_bytes;
   }
-  for (auto& quota : status.quotas) totals.bytes += quota.bytes;
   return totals;
 }
 

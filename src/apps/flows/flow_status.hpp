@@ -15,7 +15,7 @@ std::string sources_json(const pipeline::Status& status);
 std::string destinations_json(const pipeline::Status& status);
 std::string quotas_json(const pipeline::Status& status, std::int64_t max_messages, std::int64_t max_bytes);
 
-/// What the journal adds to the figures of the queue. `depth` counts a message once for each destination.
+/// What the journal adds to the figures of the queue. A message counts once for each destination.
 struct JournalTotals {
   std::int64_t depth = 0, dead_letters = 0, bytes = 0;
 };

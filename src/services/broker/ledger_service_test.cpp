@@ -55,7 +55,7 @@ TEST_F(LedgerServiceTest, SumsWhatEachCountsForItself) {
   queue.lines = {{.action = "log", .way = "amqp", .accepted = 10, .dead_lettered = 1, .discarded = 2, .expired = 1, .in_flight = 2, .redelivered = 7}};
   store.lines = {{.action = "log", .way = "amqp", .stored = 4, .duplicates = 3}, {.action = "log", .way = "http", .accepted = 5, .stored = 5}};
   const auto data = ask();
-  EXPECT_THAT(data, HasSubstr(R"({"accepted":15,"stored":9,"dead_lettered":1,"discarded":2,"expired":1,"in_flight":2,"duplicates":3,"redelivered":7,"unaccounted":0,"adds_up":true)"));
+  EXPECT_THAT(data, HasSubstr(R"({"accepted":15,"stored":9,"dead_lettered":1,"discarded":2,"expired":1,"in_flight":2,"duplicates":3,"redelivered":7,"filtered":0,"unaccounted":0,"adds_up":true)"));
   EXPECT_THAT(data, HasSubstr(R"({"action":"log","way":"amqp","accepted":10,"stored":4,"dead_lettered":1)"));
   EXPECT_EQ(queue.asked, 2) << "what adds up is read once";
   EXPECT_THAT(metrics.expose(), HasSubstr("flexiconnect_ledger_unaccounted 0"));
@@ -142,7 +142,7 @@ TEST_F(LedgerServiceTest, AnotherProcessIsAskedOverItsServiceAndCountedOnce) {
   runtime::Metrics own;
   LedgerService broker({queue, by_http, by_grpc}, own);
   auto data = call(broker, request_of("ledger.get")).value().data;
-  EXPECT_THAT(data, HasSubstr(R"({"accepted":3,"stored":2,"dead_lettered":0,"discarded":0,"expired":0,"in_flight":1,"duplicates":9,"redelivered":0,"unaccounted":0,"adds_up":true)"));
+  EXPECT_THAT(data, HasSubstr(R"({"accepted":3,"stored":2,"dead_lettered":0,"discarded":0,"expired":0,"in_flight":1,"duplicates":9,"redelivered":0,"filtered":0,"unaccounted":0,"adds_up":true)"));
   EXPECT_EQ(store.asked, 2) << "a part need not add up";
   EXPECT_THAT(metrics.expose(), testing::Not(HasSubstr("flexiconnect_ledger_messages")));
   for (auto odd : {"", "[]", R"({"books":7})", R"({"books":[{"book":"b"}]})"}) {

@@ -79,7 +79,7 @@ export const texts = {
 
   receipt: {
     states: {
-      stored: "Stored", queued: "In the queue", spooled: "In the spool, waiting for RabbitMQ", dead_lettered: "Failed for good",
+      stored: "Stored", filtered: "Filtered out", queued: "In the queue", spooled: "In the spool, waiting for RabbitMQ", dead_lettered: "Failed for good",
       expired: "Expired", discarded: "Discarded", unknown: "Nobody knows this id any more",
     },
     after: (time) => `${time} after the broker took it`,
@@ -300,6 +300,10 @@ export const texts = {
     taken: (count) => `${count.toLocaleString()} taken`,
     delivered: (count) => `${count.toLocaleString()} delivered`,
     sourceDown: (action, address, why) => `No messages of ${action} come from ${address}: ${why}`,
+    sourceWaiting: (label, why) => `The source ${label} is waiting: ${why}`,
+    sourceLost: (label, why) => `Messages of ${label} were lost before they could be read: ${why}`,
+    parked: (label, count, why) => `The backlog of ${label} (${count.toLocaleString()}) is parked because ${why}`,
+    quotaFull: (action) => `The quota of ${action} is full: its sources are paused and its callers are refused.`,
     destinationDown: (action, address, why) => `${address} takes no messages of ${action}: ${why}. They wait.`,
     storeDown: (name, address, why) => `${name}${address && !why.includes(address) ? ` at ${address}` : ""}: ${why}`,
     queueDown: (why) => `The queue: ${why}. Messages wait in the spool until it is back.`,
@@ -311,6 +315,7 @@ export const texts = {
       ways: "Transports", replicas: "Services", stores: "Destinations", queue: "Queue", peers: "Addresses that calls go to", sources: "Sources of your actions", receivers: "Destinations of your actions",
       service: "Service", via: "Transport", state: "State", rate: "Rate", p50: "p50", p99: "p99", calls: "Calls", errors: "Errors", address: "Address", answered: "Calls from here",
       up: "Up", version: "Version", store: "Kind", holds: "Holds", waiting: "Waiting", spooled: "In the spool", dead: "Failed", peer: "Endpoint", action: "Action", messages: "Messages",
+      quotas: "Quotas of your actions", bytes: "Bytes", usage: (used, limit) => `${used.toLocaleString()} of ${limit.toLocaleString()}`, full: "full",
     },
   },
 
@@ -330,7 +335,7 @@ export const texts = {
     minus: "minus",
     names: {
       accepted: "accepted", stored: "stored", dead_lettered: "failed", discarded: "discarded", expired: "expired", in_flight: "on the way", unaccounted: "unaccounted for",
-      duplicates: "came again", redelivered: "tried again",
+      duplicates: "came again", redelivered: "tried again", filtered: "filtered (within stored)",
     },
   },
 

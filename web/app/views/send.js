@@ -45,6 +45,7 @@ function progress({ answer, choice, receipt }) {
     return { reached: "broker", end: status < 500 ? "refused" : "failed" };
   }
   if (receipt?.state === "dead_lettered") return { reached: "listener", end: "refused" };
+  if (receipt?.state === "filtered") return { reached: "listener" };
   if (receipt) return { reached: receipt.state === "stored" ? "store" : "queue" };
   return { reached: choice.preset !== "broker" && readWay(way).via === "amqp" ? "queue" : "store" };
 }

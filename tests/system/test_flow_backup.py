@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backup and restore of the journal."""
+
+import contextlib
+import shutil
+import sqlite3
+
+import pytest
+from flow_support import action, append, expect_lines, in_seconds, numbered, serve  # noqa: F401  fixture
+from program import run_cli
+
+
+def epoch_of(database):
+    with contextlib.closing(sqlite3.connect(database)) as connection:
+        return connection.execute("SELECT epoch FROM journal_state").fetchone()[0]
+
+
+@pytest.fixture
+def saved(serve, tmp_path):  # noqa: F811
+    """A running server whose backup has three pending messages and a delayed one."""
+    append(tmp_path / "in", numbered(0, 3))
+    server = serve(action(sources=["file:in?follow=yes"], to=[{"name": "erp", "url": "file:later/out"}]))
+    server.send({}, at=in_seconds(3600))
+    server.expect_ledger(in_flight=4)
+    assert run_cli("backup", tmp_path / "saved.db", "--data-dir", server.data_dir).returncode == 0
+    return server
+
+
+def restore(server, *options):
+    """Replaces the server's data by the backup, and returns what `restore` reported."""
+    server.terminate()
+    shutil.rmtree(server.data_dir)
+    backup = server.folder / "saved.db"
+    before = backup.read_bytes()
+    restored = run_cli("restore", backup, "--data-dir", server.data_dir, *options)
+    assert restored.returncode == 0, restored.stderr
+    assert backup.read_bytes() == before
+    assert epoch_of(backup) != epoch_of(server.data_dir / "flexiconnect.db")
+    (server.folder / "later").mkdir(exist_ok=True)
+    server.start()
+    return restored.stderr
+
+
+def test_a_restored_backlog_is_delivered_and_its_source_resumes(saved, tmp_path):
+    report = restore(saved)
+    assert all(part in report for part in ("4 orders@erp", "source orders@file:in", "destination orders@erp")), report
+    append(tmp_path / "in", numbered(3, 5))
+    expect_lines(tmp_path / "later/out", numbered(0, 5))
+    saved.expect_ledger(accepted=6, stored=5, in_flight=1)
+
+
+def test_a_backlog_can_be_restored_as_dead_letters(saved, tmp_path):
+    restore(saved, "--queued", "park")
+    assert all("backup was restored" in letter["reason"] for letter in saved.expect_dead_letters(4))
+    saved.expect_ledger(dead_lettered=4, stored=0, in_flight=0)
+    append(tmp_path / "in", numbered(3, 5))
+    expect_lines(tmp_path / "later/out", numbered(3, 5))
+
+
+def test_a_destination_that_has_moved_on_neither_skips_nor_repeats(saved, tmp_path):
+    (tmp_path / "later").mkdir()
+    append(tmp_path / "in", numbered(3, 6))
+    expect_lines(tmp_path / "later/out", numbered(0, 6))
+    restore(saved, "--queued", "keep")
+    append(tmp_path / "in", numbered(6, 8))
+    expect_lines(tmp_path / "later/out", numbered(0, 8))
