@@ -119,7 +119,7 @@ def wait_for_subscriber(system, messages):
         eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "the subscriber has all messages")
 
 
-@every_mode
+@every_mode_in_soak
 def test_comes_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     messages, before = numbered(300), 200 if system.resumes else 0
@@ -132,10 +132,12 @@ def test_comes_in(system, run, tmp_path):
     assert same(system, lines(out), bodies(messages))
 
 
-@every_mode
+@every_mode_in_soak
 def test_goes_out(system, run, tmp_path):
     url, messages = destination_of(system), numbered(300)
     with run(tmp_path, write_lines(tmp_path, messages), url) as flow:
+        if run is not copying:  # the ledger does not count deliveries from RabbitMQ
+            wait_for(lambda: system.read(system.name), len(messages), flow)
         flow.finish()
     wait_for_subscriber(system, messages)
     assert same(system, bodies(system.read(system.name)), bodies(messages))

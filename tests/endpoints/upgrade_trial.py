@@ -8,6 +8,7 @@ import os
 import pytest
 from running import running, system  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, execute_sql
+from flow_support import FAST_RETRIES, UNAVAILABLE, FlowServer, action, make_webhook, received, serve  # noqa: F401
 from test_conformance import bodies, check_delivered, destination_of, lines, numbered, source_of, wait_for
 from waiting import eventually
 
@@ -58,3 +59,34 @@ def test_destination(system, tmp_path, moment):
     url, file = destination_of(system), tmp_path / "in.jsonl"
     messages = upgrade(tmp_path, f"file://{file}?follow=yes", url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name), moment)
     check_delivered(system, bodies(system.read(system.name)), messages)
+
+
+@pytest.mark.parametrize("queue", ["embedded", "rabbitmq"])
+@pytest.mark.parametrize("field", ["to", "url"])
+def test_server(serve, make_webhook, tmp_path, request, queue, field):
+    """Half of the lines are delivered and half are queued, and no position is saved."""
+    webhook, file = make_webhook((200, b"", {})), tmp_path / "in"
+    settings = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if queue == "rabbitmq" else {}
+    file.touch()
+    old = FlowServer(tmp_path, settings=FAST_RETRIES | settings)
+    old.command = [RELEASED]
+    old.configure(action(sources=["file:in?follow=yes"], **{field: [webhook.url]}))
+    try:
+        old.start()
+        execute_sql(tmp_path, f"CREATE TRIGGER stuck BEFORE {FAILING_WRITES['late']} BEGIN SELECT raise(ABORT, 'stuck'); END")
+        append_lines(file, bodies(numbered(10)))
+        eventually(lambda: len(webhook.requests) == 10, "the first lines have arrived")
+        webhook.always = UNAVAILABLE
+        append_lines(file, bodies(numbered(10, 10)))
+        old.expect(lambda: old.get("/system")["sources"][0], {"taken": 20})
+        eventually(lambda: len(webhook.requests) > 10, "a delivery has failed")
+    finally:
+        old.kill()
+    execute_sql(tmp_path, "DROP TRIGGER stuck")
+    append_lines(file, bodies(numbered(10, 20)))
+    webhook.always = (200, b"", {})
+    new = serve(**settings)
+    eventually(lambda: len(set(received(webhook))) == 30, "all lines have arrived")
+    new.expect_ledger(in_flight=0, dead_lettered=0, **({"stored": 30} if queue == "embedded" else {}))
+    new.terminate()
+    assert len(set(webhook.ids())) == 30, "a line that is read again keeps its id"

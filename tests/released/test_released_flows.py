@@ -11,7 +11,7 @@ import pytest
 import relocation
 from copying import copying
 from flow_samples import COPIES, COPY_LINES, SOURCE_ACTIONS, SOURCE_LINES
-from flow_support import UNAVAILABLE, append, digest, expect_lines, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import UNAVAILABLE, action, append, digest, expect_lines, lines, make_webhook, numbered, received, serve, until  # noqa: F401
 
 FOLDER = pathlib.Path(__file__).parent / "be9ed59"
 RECORDING = os.environ.get("FLEXI_RECORD_RELEASED") == FOLDER.name
@@ -32,7 +32,7 @@ class TestRecord:
 
 
 class TestSources:
-    OUTPUTS = (*(f"{action}.out" for action in SOURCE_ACTIONS), "missing/late.out")
+    OUTPUTS = (*(f"{name}.out" for name in SOURCE_ACTIONS), "missing/late.out")
 
     @pytest.fixture
     def server(self, serve, tmp_path):
@@ -41,8 +41,8 @@ class TestSources:
 
     def extend_and_drain(self, server, first, end):
         (server.folder / "missing").mkdir(exist_ok=True)
-        for action in SOURCE_ACTIONS:
-            append(server.folder / f"{action}.in", numbered(first, end))
+        for name in SOURCE_ACTIONS:
+            append(server.folder / f"{name}.in", numbered(first, end))
         for name in self.OUTPUTS:
             until(lambda name=name: set(lines(server.folder / name)) >= set(numbered(0, end)), f"{name} is complete")
         server.expect_ledger(in_flight=0, dead_lettered=0)
@@ -75,6 +75,29 @@ class TestSources:
     def test_an_old_id_field_is_still_a_duplicate(self, server, tmp_path):
         append(tmp_path / "keyed.in", numbered(SOURCE_LINES - 10, SOURCE_LINES + 1))
         expect_lines(tmp_path / "keyed.out", numbered(0, SOURCE_LINES + 1))
+
+
+LATE = {"sources": ["file:late.in?follow=yes"], "to": ["file:late.out?once=no", "file:missing/late.out?once=no"]}
+NAMED = {field: [{"name": f"{field}{index}", "url": url} for index, url in enumerate(urls)] for field, urls in LATE.items()}
+RECONFIGURATIONS = {
+    "named": [action("late", **NAMED)],
+    "renamed": [action("sales", renamed_from="late", **LATE)],
+    "absent-at-first": ["", action("late", **LATE)],
+}
+
+
+@pytest.mark.parametrize("change", RECONFIGURATIONS)
+def test_order_and_state_survive_a_configuration_change_with_the_upgrade(serve, tmp_path, change):
+    relocation.unpack(FOLDER / "sources.tar.xz", tmp_path)
+    append(tmp_path / "late.in", numbered(SOURCE_LINES, SOURCE_LINES + 10))
+    (tmp_path / "missing").mkdir()
+    first, *later = RECONFIGURATIONS[change]
+    server = serve(first)
+    for configuration in later:
+        server.reload(configuration)
+    for name in ("late.out", "missing/late.out"):
+        expect_lines(tmp_path / name, numbered(0, SOURCE_LINES + 10))
+    server.expect_ledger(in_flight=0, dead_lettered=0)
 
 
 class TestCallers:

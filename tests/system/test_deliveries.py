@@ -9,6 +9,7 @@ import time
 
 import pytest
 from conftest import ON_SERVICES, eventually, run_cli
+from flow_support import suggested_command
 from scripted_service import Service
 
 QUICK = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1", "FLEXI_BROKER_CIRCUIT_FAILURES": "0", "FLEXI_HTTP_CLIENT_FAILURES": "0"}
@@ -253,12 +254,15 @@ def test_actions_change_without_a_restart(make_instance, services, tmp_path):
         file.write_text(TWO.format(services[1].url) + source + f'[actions.others]\nurl = "{services[1].url}"\n')
         assert client.post("/handle", json={"action": "others", "others": {}}).status_code == 400
         changed = client.post("/system/reload").json()
+        [note] = changed["data"].pop("notes")
+        assert "backlog of 1 is parked" in note
         assert changed["data"] == {"added": ["others"], "changed": ["orders"], "removed": [], "needs_restart": []}
         assert client.post("/handle", json={"action": "others", "others": {}}).status_code == 202
         eventually(lambda: any(json.loads(request["body"]) == {"n": 3} for request in services[1].requests), "the new source is read")
         services[0].always = None
         services[0].release.set()
-        eventually(lambda: receipt_of(client, held)["state"] != "queued" or len(services[0].requests) > 2, "what was under way ends")
+        assert run_cli(*suggested_command(note, "discard"), "--url", instance.url).returncode == 0
+        assert receipt_of(client, held)["state"] == "discarded"
 
         file.write_text(TWO.format("gopher://x") + "[http]\nmax_connections = 17\n")
         wrong = client.post("/system/reload")

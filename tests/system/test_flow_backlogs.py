@@ -72,6 +72,26 @@ def test_a_backlog_without_a_destination_is_parked_until_it_is_reassigned(serve,
     assert parked(server) == lines(tmp_path / "bystander") == []
 
 
+def test_a_reload_suggests_how_to_reassign_a_backlog(serve, tmp_path):
+    server = with_backlog(serve(action(to=["file:missing/Ann's orders"])))
+    [note] = server.reload(action(to=["file:out"]))["data"]["notes"]
+    server.cli(*suggested_command(note.replace("DESTINATION", "orders@file:out"), "reassign"))
+    expect_lines(tmp_path / "out", numbered(0, 5))
+
+
+@pytest.mark.parametrize("destination", ["kept", "moved", "removed"])
+def test_a_request_in_flight_during_a_reload_completes_once(serve, make_webhook, destination):
+    old, new = make_webhook("late"), make_webhook()
+    server = serve(action(to=[{"name": "erp", "url": old.url}]))
+    server.send({})
+    until(lambda: old.requests, "the request is in flight")
+    entry = {"name": "other" if destination == "removed" else "erp", "url": old.url if destination == "kept" else new.url}
+    server.reload(action(to=[entry, "file:out"]))
+    old.release.set()
+    server.expect_ledger(accepted=1, stored=1)
+    assert (len(old.requests), len(new.requests)) == (1, 0)
+
+
 def test_delayed_messages_and_dead_letters_are_reassigned_too(serve, make_webhook, tmp_path):
     server = serve(action(to=[{"name": "erp", "url": make_webhook(REJECTED).url}]))
     server.expect_receipt(server.send({"n": 1}, key="dead"), "dead_lettered")
@@ -104,6 +124,28 @@ def test_a_destination_that_returns_gets_its_backlog_but_not_the_messages_in_bet
     server.send({"n": 5})
     expect_lines(tmp_path / "missing/out", numbered(0, 6))
     server.expect_ledger(accepted=13, stored=13)
+
+
+def test_a_backlog_in_the_journal_is_delivered_after_a_move_to_rabbitmq(serve, tmp_path, vhost):
+    with_backlog(serve(action(to=[UNREACHABLE]))).terminate()
+    (tmp_path / "missing").mkdir()
+    server = serve(FLEXI_AMQP_URL=vhost.url)
+    expect_lines(tmp_path / "missing/out", numbered(0, 5))
+    server.expect_ledger(accepted=5, stored=5)
+    server.terminate()
+
+
+@pytest.mark.parametrize("before", ["url", "to"])
+def test_a_backlog_is_kept_when_an_action_changes_between_url_and_to(serve, make_webhook, before):
+    webhook = make_webhook(UNAVAILABLE)
+    forms = {"url": action(url=webhook.url), "to": action(to=[webhook.url])}
+    server = serve(forms[before])
+    server.send({"n": 0}, via="amqp", ack="accepted")
+    server.restart(forms["to" if before == "url" else "url"])
+    webhook.always = None
+    server.expect_receipt(server.send({"n": 1}, via="amqp", ack="accepted"), "stored")
+    server.restart(forms[before])
+    server.expect_ledger(accepted=2, stored=2)
 
 
 def test_a_wrong_label_changes_nothing(serve):

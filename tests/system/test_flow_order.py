@@ -28,6 +28,21 @@ def test_a_file_receives_its_backlog_in_order(serve, tmp_path, interruption):
     server.expect_ledger(accepted=800, stored=800)
 
 
+def test_reloads_under_load_lose_and_repeat_nothing(serve, tmp_path):
+    """Each reload reopens the source and the destination. The destination has no file journal that could hide a repeat."""
+
+    def configuration(step):
+        return action(sources=[SOURCE[0] + "&format=lines" * (step % 2)], to=[f"file:out?once=no&max_bytes={100 + step}MB"], retention="0")
+
+    append(tmp_path / "in", [])
+    server = serve(configuration(0))
+    for step in range(20):
+        append(tmp_path / "in", numbered(5000 * step, 5000 * step + 5000))
+        server.reload(configuration(step + 1))
+    server.expect_ledger(accepted=100_000, stored=100_000)
+    expect_lines(tmp_path / "out", numbered(0, 100_000))
+
+
 def test_messages_of_callers_keep_the_order_of_their_acceptance(serve, tmp_path):
     server = serve(action(to=["file:missing/out"]))
     for number in range(60):

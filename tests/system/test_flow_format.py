@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A stored journal stays readable: data/journal.db.xz holds waiting, delayed and dead messages and the checkpoint of a source.
+
+FLEXI_RECORD_JOURNAL=1 records the sample. Once a format is released, add a sample for the next one and keep this one."""
+
+import contextlib
+import lzma
+import os
+import pathlib
+import sqlite3
+
+from flow_support import REJECTED, UNAVAILABLE, action, append, in_seconds, lines, make_webhook, numbered, received, serve  # noqa: F401
+
+SAMPLE = pathlib.Path(__file__).parent / "data/journal.db.xz"
+ENVELOPE = {"$message": {"key": "customer 7", "type": "text/csv", "headers": {"trace": "17"}, "text": "a;b"}}
+
+
+def configuration(webhook):
+    """The endpoints are named, so their state does not depend on a folder or a port."""
+    destinations = [{"name": "archive", "url": "file:missing/out"}, {"name": "erp", "url": webhook.url}]
+    return action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=destinations)
+
+
+class TestRecord:
+    __test__ = "FLEXI_RECORD_JOURNAL" in os.environ
+
+    def test_record(self, serve, make_webhook, tmp_path):
+        webhook = make_webhook()
+        append(tmp_path / "in", numbered(0, 100))
+        server = serve(configuration(webhook))
+        server.expect_ledger(stored=100)
+        webhook.always = REJECTED
+        server.send("dead", key="dead")
+        server.expect_dead_letters(1)
+        webhook.always = UNAVAILABLE
+        server.send(ENVELOPE, key="waiting")
+        server.send("delayed", key="delayed", at=in_seconds(2))
+        server.kill()
+        with contextlib.closing(sqlite3.connect(server.data_dir / "flexiconnect.db")) as database:
+            database.execute("VACUUM INTO ?", (str(tmp_path / "sample.db"),))
+        SAMPLE.write_bytes(lzma.compress((tmp_path / "sample.db").read_bytes()))
+
+
+def test_a_stored_journal_is_resumed(serve, make_webhook, tmp_path):
+    (tmp_path / "data").mkdir(mode=0o700)
+    (tmp_path / "data/flexiconnect.db").write_bytes(lzma.decompress(SAMPLE.read_bytes()))
+    # The recorded inode no longer exists, so the source finds its checkpoint by content in a rotated file.
+    append(tmp_path / "in.1", numbered(0, 101))
+    append(tmp_path / "in", [])
+    webhook = make_webhook()
+    server = serve(configuration(webhook))
+    server.expect_ledger(accepted=208, stored=103, dead_lettered=1, in_flight=104)
+    assert sorted(received(webhook)) == ['"delayed"', "a;b", '{"n": 100}']
+    headers = webhook.requests[webhook.ids().index("waiting")]["headers"]
+    assert (headers["x-flexi-key"], headers["content-type"], headers["trace"]) == ("customer 7", "text/csv", "17")
+    assert (server.post(ENVELOPE, key="waiting").status_code, server.post({}, key="waiting").status_code) == (202, 409)
+
+    assert "no such customer" in server.get("/dlq/dead")["reason"]
+    server.cli("dlq", "replay", "dead")
+    (tmp_path / "missing").mkdir()
+    server.expect_ledger(accepted=208, stored=208)
+    assert received(webhook)[3:] == ['"dead"']
+    archived = lines(tmp_path / "missing/out")
+    assert archived[:102] == [*numbered(0, 100), '"dead"', "a;b"]
+    assert sorted(archived[102:]) == ['"delayed"', '{"n": 100}']
