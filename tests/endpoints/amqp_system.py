@@ -56,22 +56,24 @@ class Amqp(System):
         self.create(name)
 
     def put(self, name, messages):
-        connection, channel = self.channel()
-        with connection:
+        with pika.BlockingConnection(pika.URLParameters(self.server.url)) as connection:
+            channel = connection.channel()
+            channel.tx_select()  # one sync for all messages
             for message in messages:
                 properties = pika.BasicProperties(
                     delivery_mode=2, message_id=str(uuid.uuid4()), headers={key: value.decode() for key, value in message.headers}
                 )
                 channel.basic_publish(name, message.key.decode(), message.body, properties, mandatory=True)
+            channel.tx_commit()
 
     def read(self, name):
         """They stay there."""
         connection, channel = self.channel()
         with connection:
             count = channel.queue_declare(name, passive=True).method.message_count
+            channel.basic_qos(prefetch_count=count)  # any further message would be requeued on its own, which is slow
             got = list(itertools.islice(channel.consume(name), count)) if count else []
-            channel.basic_nack(0, multiple=True, requeue=True)
-            channel.queue_declare(name, passive=True)  # answered behind that
+            channel.close()  # unlike a nack, this returns only when all messages are back in the queue
             return [
                 Message(body, method.routing_key.encode(), tuple((key, value.encode()) for key, value in (properties.headers or {}).items()))
                 for method, properties, body in got

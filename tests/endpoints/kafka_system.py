@@ -61,9 +61,10 @@ class Kafka(System):
 
     destination = source
 
-    def create(self, name, partitions=1):
+    def create(self, name, partitions=1, config=None):
+        """The mock ignores `config`."""
         if REAL:
-            self.server.create(name, partitions)
+            self.server.create(name, partitions, config)
             return
         self.process.stdin.write(f"{name} {partitions}\n")
         self.process.stdin.flush()
@@ -78,34 +79,43 @@ class Kafka(System):
         self.create(name)
 
     def put(self, name, messages):
+        self.produce(name, [{"value": each.body, "key": each.key or None, "headers": list(each.headers)} for each in messages])
+
+    def produce(self, name, records):
+        """Each record is a dictionary of arguments for Producer.produce."""
         from confluent_kafka import Producer
 
         failures = []
-        producer = Producer({"bootstrap.servers": self.address})
-        for each in messages:
-            producer.produce(name, each.body, each.key or None, headers=list(each.headers), on_delivery=lambda error, _: error and failures.append(error))
+        producer = Producer({"bootstrap.servers": self.address, "partitioner": "murmur2_random", "max.in.flight": 1})
+        producer.list_topics(name, timeout=ANSWER_SECONDS)
+        for record in records:
+            producer.produce(name, **record, on_delivery=lambda error, _: error and failures.append(error))
         assert producer.flush(ANSWER_SECONDS) == 0
         assert not failures, failures[0]
 
     def read(self, name, partitions=1):
-        """Partition by partition."""
-        from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
+        return [
+            Message(record.value(), record.key() or b"", tuple(header for header in record.headers() or () if header[0] != ID_HEADER))
+            for record in self.consume(name, partitions)
+        ]
 
-        consumer = Consumer({"bootstrap.servers": self.address, "group.id": "test", "enable.auto.commit": False, "enable.partition.eof": True})
-        messages = []
-        for partition in range(partitions):
-            consumer.assign([TopicPartition(name, partition, OFFSET_BEGINNING)])
-            while True:
-                record = consumer.poll(ANSWER_SECONDS)
-                assert record is not None, f"{self.address} does not answer"
-                if record.error():
-                    if record.error().code() == -191:  # the end of the partition
-                        break
-                    continue
-                headers = tuple(header for header in record.headers() or () if header[0] != ID_HEADER)
-                messages.append(Message(record.value(), record.key() or b"", headers))
+    def consume(self, name, partitions=1):
+        """All records as the client library returns them, ordered by partition."""
+        from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
+
+        settings = {"group.id": "test", "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 10}
+        consumer = Consumer({"bootstrap.servers": self.address, **settings})
+        consumer.assign([TopicPartition(name, partition, OFFSET_BEGINNING) for partition in range(partitions)])
+        records, finished = [], set()
+        while len(finished) < partitions:
+            record = consumer.poll(ANSWER_SECONDS)
+            assert record is not None, f"{self.address} does not answer"
+            if not record.error():
+                records.append(record)
+            elif record.error().code() == KafkaError._PARTITION_EOF:
+                finished.add(record.partition())
         consumer.close()
-        return messages
+        return sorted(records, key=lambda record: record.partition())
 
     def committed(self, name, group):
         """Where the group goes on in the first partition; negative: it has not begun."""

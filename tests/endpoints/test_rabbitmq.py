@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a foreign RabbitMQ refuses: each message that can't go there is a dead letter that says why, and the others go on."""
+"""External RabbitMQ brokers: queue types, message properties, and which failures concern a message or the destination."""
 
+import datetime
+import json
 import subprocess
+import time
 
 import pika
 import pytest
 import running  # noqa: F401, I001  where the next ones are
-from copying import copying
+from copying import append_lines, copying
+from gate import Gate
 from program import BINARY, clean_environment
 from waiting import eventually
 
@@ -34,17 +38,42 @@ def copied(folder, source, destination):
         return unquoted(copy)
 
 
-@pytest.mark.parametrize(
-    ("where", "said"),
-    [
-        ("queue=orders", 'there is no queue "orders" in the virtual host'),
-        ("exchange=orders", 'there is no exchange "orders" in the virtual host'),
-        ("exchange=amq.topic&key=orders.new", 'no queue takes messages with the key "orders.new": bind one to the exchange "amq.topic"'),
-    ],
-)
-def test_what_to_declare_is_said(vhost, tmp_path, where, said):
-    log = copied(tmp_path, write(tmp_path, b"1", b"2"), f"{vhost.url}?{where}")
-    assert said in log
+def numbers(first, end):
+    return [b"%d" % number for number in range(first, end)]
+
+
+def lines(file):
+    return file.read_bytes().splitlines() if file.exists() else []
+
+
+def depth(channel, queue):
+    return channel.queue_declare(queue, passive=True).method.message_count
+
+
+def drain(channel, queue):
+    return list(iter(lambda: channel.basic_get(queue, auto_ack=True)[2], None))
+
+
+def publish(channel, queue, bodies):
+    for body in bodies:
+        channel.basic_publish("", queue, body)
+
+
+@pytest.mark.parametrize("kind", ["queue", "exchange"])
+def test_messages_wait_for_a_missing_queue_or_exchange(vhost, channel, tmp_path, kind):
+    source, url = write(tmp_path, *numbers(0, 50)), f"{vhost.url}?{kind}=orders"
+    with copying(tmp_path, source, url) as copy:
+        eventually(lambda: f'there is no {kind} "orders" in the virtual host' in unquoted(copy), "it says what is missing")
+        channel.queue_declare("orders", durable=True)
+        channel.queue_bind("orders", "amq.fanout")
+        channel.exchange_declare("orders", arguments={"alternate-exchange": "amq.fanout"})  # routes from the moment it exists
+        copy.finish()
+    assert drain(channel, "orders") == numbers(0, 50)
+
+
+def test_an_unroutable_message_is_a_dead_letter(vhost, tmp_path):
+    log = copied(tmp_path, write(tmp_path, b"1", b"2"), f"{vhost.url}?exchange=amq.topic&key=orders.new")
+    assert 'no queue takes messages with the key "orders.new": bind one to the exchange "amq.topic"' in log
     assert "2 failed" in log
 
 
@@ -135,3 +164,134 @@ def test_while_rabbitmq_takes_nothing_messages_wait(own_rabbitmq, tmp_path):
         channel = connection.channel()
         count = channel.queue_declare("orders", passive=True).method.message_count
         assert {channel.basic_get("orders")[2] for _ in range(count)} == {b"1", b"2", b"3"}
+
+
+def test_properties_and_header_types_are_kept_between_queues(vhost, channel, tmp_path):
+    headers = {"text": "17", "number": -17, "flag": True, "null": None, "time": datetime.datetime(2020, 1, 2), "table": {"list": [1, "b", None]}}
+    texts = {name: name for name in ("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id")}
+    sent = pika.BasicProperties(headers=headers, priority=7, expiration="600000", timestamp=1_700_000_000, delivery_mode=2, **texts)
+    for queue in ("in", "out"):
+        channel.queue_declare(queue, durable=True)
+    channel.basic_publish("", "in", b" 5", sent)
+    with copying(tmp_path, f"{vhost.url}?queue=in&properties=all", f"{vhost.url}?queue=out"):
+        eventually(lambda: depth(channel, "out"), "the message has arrived")
+    _, received, body = channel.basic_get("out")
+    assert len(received.headers.pop("X-Flexi-Id")) == 32
+    assert (body, vars(received)) == (b" 5", vars(sent))
+
+
+@pytest.mark.parametrize("headers", [{"amqp-expiration": "soon"}, {"CC": "not an array"}, {"x" * 256: "1"}], ids=["expiration", "cc", "name"])
+def test_an_invalid_message_holds_up_no_other(vhost, channel, tmp_path, headers):
+    channel.queue_declare("orders", durable=True)
+    invalid = json.dumps({"$message": {"headers": headers, "text": "invalid"}}).encode()
+    assert " 1 failed" in copied(tmp_path, write(tmp_path, *numbers(0, 10), invalid, *numbers(10, 20)), f"{vhost.url}?queue=orders")
+    assert list(dict.fromkeys(drain(channel, "orders"))) == numbers(0, 20)
+
+
+def test_a_quorum_queue_redelivers_under_the_same_id(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum"})
+    out = tmp_path / "out.jsonl"
+    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders", f"file://{out}"):
+        eventually(lambda: channel.queue_declare("orders", passive=True).method.consumer_count, "the source has subscribed")
+        gate.freeze("up")  # holds back the acknowledgements
+        for body in numbers(0, 1000):
+            channel.basic_publish("", "orders", body, pika.BasicProperties(message_id=body.decode()))
+        eventually(lambda: len(lines(out)) == 500, "the prefetched messages have arrived")
+        gate.cut()
+        gate.heal()
+        eventually(lambda: b"999" in lines(out), "all messages have arrived")
+    assert lines(out) == numbers(0, 1000)
+
+
+def test_a_full_buffer_consumes_nothing(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": 2})
+    publish(channel, "orders", numbers(0, 200))
+    arguments, settings = (tmp_path, f"{vhost.url}?queue=orders&prefetch=20", f"{vhost.url}?queue=out"), {"FLEXI_QUEUE_MAX_MESSAGES": "10"}
+    for run in range(5):
+        with copying(*arguments, settings=settings) as copy:
+            eventually(lambda copy=copy, run=run: copy.said().count("is down") > run, "the destination is missing")
+            time.sleep(0.2)  # time in which a source would subscribe
+            copy.stop()
+    assert depth(channel, "orders") > 100
+    channel.queue_declare("out", durable=True)
+    with copying(*arguments, settings=settings):
+        eventually(lambda: depth(channel, "out") >= 200, "all messages have arrived")
+    assert sorted(drain(channel, "out"), key=int) == numbers(0, 200)
+
+
+def test_large_messages_are_read_in_bounded_batches(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True)
+    bodies, out = [body.ljust(500_000, b"x") for body in numbers(0, 30)], tmp_path / "out.jsonl"
+    publish(channel, "orders", bodies)
+    with copying(tmp_path, f"{vhost.url}?queue=orders", f"file://{out}"):
+        eventually(lambda: lines(out) == bodies, "reading resumes after each full batch")
+
+
+def test_a_stream_resumes_by_offset_until_it_is_recreated(vhost, channel, tmp_path):
+    out = tmp_path / "out.jsonl"
+    channel.confirm_delivery()
+    for first, end, recreate in ((0, 30, False), (30, 60, False), (60, 130, True)):
+        if recreate:
+            channel.queue_delete("events")
+        channel.queue_declare("events", durable=True, arguments={"x-queue-type": "stream"})
+        publish(channel, "events", numbers(first, end))
+        with copying(tmp_path, f"{vhost.url}?queue=events&begin=earliest&prefetch=10", f"file://{out}") as copy:
+            eventually(lambda end=end: len(lines(out)) >= end, "the new messages have arrived")
+            copy.kill()
+    assert lines(out) == numbers(0, 130)
+
+
+def test_a_stream_resumes_before_its_first_delivery(vhost, channel, tmp_path):
+    channel.confirm_delivery()
+    channel.queue_declare("events", durable=True, arguments={"x-queue-type": "stream"})
+    publish(channel, "events", [b"old"])
+    time.sleep(1)  # AMQP timestamps have whole seconds
+    url, out = f"{vhost.url}?queue=events", tmp_path / "out.jsonl"
+    with copying(tmp_path, url, f"file://{out}") as copy:
+        subscribed = f'length([x || Row <- ets:tab2list(consumer_created), element(2, element(1, element(1, Row))) == <<"{vhost.name}">>])'
+        eventually(lambda: vhost.eval(subscribed) == "1", "the source has subscribed")
+        assert copy.stop() == 0, copy.said()
+    publish(channel, "events", [b"1"])
+    with copying(tmp_path, url, f"file://{out}"):
+        assert eventually(lambda: lines(out), "the message has arrived") == [b"1"]
+
+
+def test_a_full_queue_does_not_flood_its_neighbour(vhost, channel, tmp_path):
+    channel.queue_declare("full", durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+    channel.queue_declare("healthy", durable=True)
+    for queue in ("full", "healthy"):
+        channel.queue_bind(queue, "amq.fanout")
+    publish(channel, "full", [b"filler"])
+    with copying(tmp_path, write(tmp_path, *numbers(0, 20)), f"{vhost.url}?exchange=amq.fanout") as copy:
+        eventually(lambda: "its queue may be full" in copy.said(), "the refusal is reported")
+        time.sleep(2)  # time for several ordinary retries
+        channel.queue_delete("full")
+        copy.finish()
+    assert drain(channel, "healthy") == [b"0", *numbers(0, 20)]
+
+
+def test_late_confirms_repeat_nothing(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True)
+    source = write(tmp_path, b"0") + "?follow=yes"
+    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, source, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders") as copy:
+        eventually(lambda: depth(channel, "orders"), "the destination is connected")
+        gate.freeze("down")
+        append_lines(tmp_path / "in.jsonl", numbers(1, 100))
+        eventually(lambda: "did not confirm in time" in copy.said(), "the delivery times out")
+        gate.heal()
+        append_lines(tmp_path / "in.jsonl", [b"100"])
+        eventually(lambda: depth(channel, "orders") > 100, "delivery resumes")
+    assert drain(channel, "orders") == numbers(0, 101)
+
+
+def test_stops_while_the_broker_is_frozen(vhost, channel, tmp_path):
+    for queue in ("in", "out"):
+        channel.queue_declare(queue, durable=True)
+    publish(channel, "in", numbers(0, 2000))
+    with Gate(("127.0.0.1", vhost.port)) as gate:
+        url = vhost.url_of(vhost.name, gate.port)
+        with copying(tmp_path, f"{url}?queue=in", f"{url}?queue=out&max_in_flight=1") as copy:
+            eventually(lambda: depth(channel, "out"), "both ends are connected")
+            gate.freeze()
+            copy.process.terminate()
+            copy.wait(12)

@@ -37,10 +37,13 @@ advertised.listeners=PLAINTEXT://127.0.0.1:{port},SASL_SSL://localhost:{secure}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL
 ssl.keystore.type=PEM
 ssl.keystore.location={keystore}
-sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512,OAUTHBEARER
+listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;
 listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_{user}="{password}";
 listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 log.dirs={folder}/kafka
+log.retention.check.interval.ms=1000
+log.initial.task.delay.ms=1000
 auto.create.topics.enable=false
 offsets.topic.replication.factor=1
 offsets.topic.num.partitions=1
@@ -139,13 +142,19 @@ class Server:
         except KafkaException:
             return False
 
-    def create(self, topic: str, partitions: int) -> None:
+    def create(self, topic: str, partitions: int, config: dict[str, str] | None = None) -> None:
         from confluent_kafka.admin import NewTopic
 
         client = self.client()
-        client.create_topics([NewTopic(topic, partitions, 1)])[topic].result(30)
+        client.create_topics([NewTopic(topic, partitions, 1, config=config or {})])[topic].result(30)
         while topic not in client.list_topics(timeout=10).topics:
             time.sleep(0.05)
+
+    def configure(self, topic: str, config: dict[str, str]) -> None:
+        from confluent_kafka.admin import ConfigResource
+
+        client, resource = self.client(), ConfigResource("topic", topic, set_config=config)
+        client.alter_configs([resource])[resource].result(30)
 
     def delete(self, topic: str) -> None:
         client = self.client()

@@ -9,6 +9,7 @@
 #include <new>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "runtime/text/json.hpp"
 
@@ -71,6 +72,12 @@ amqp_bytes_t copy_into(Pool& pool, std::string_view text) {
   return {text.copy(copy, text.size()), copy};
 }
 
+/// Prefers 32 bits, because clients disagree on whether the 64-bit type is signed.
+amqp_field_value_t field_of_integer(std::int64_t number) {
+  if (std::in_range<std::int32_t>(number)) return {AMQP_FIELD_KIND_I32, {.i32 = static_cast<std::int32_t>(number)}};
+  return {AMQP_FIELD_KIND_I64, {.i64 = number}};
+}
+
 std::optional<amqp_field_value_t> field_of_json(simdjson::dom::element json, Pool& pool) {
   amqp_field_value_t field{.kind = AMQP_FIELD_KIND_VOID, .value = {}};
   if (simdjson::dom::object object; !json.get(object)) {
@@ -92,7 +99,7 @@ std::optional<amqp_field_value_t> field_of_json(simdjson::dom::element json, Poo
   } else if (bool flag = false; !json.get(flag)) {
     field = {AMQP_FIELD_KIND_BOOLEAN, {.boolean = flag}};
   } else if (std::int64_t integer = 0; !json.get(integer)) {
-    field = {AMQP_FIELD_KIND_I64, {.i64 = integer}};
+    field = field_of_integer(integer);
   } else if (double real = 0; !json.get(real)) {
     field = {AMQP_FIELD_KIND_F64, {.f64 = real}};
   }
@@ -132,7 +139,7 @@ amqp_field_value_t field_of(const core::Header& header, Pool& pool) {
       if (text == "true" || text == "false") return {AMQP_FIELD_KIND_BOOLEAN, {.boolean = text == "true"}};
       break;
     case HeaderType::integer:
-      if (const auto number = parse_number<std::int64_t>(text)) return {AMQP_FIELD_KIND_I64, {.i64 = *number}};
+      if (const auto number = parse_number<std::int64_t>(text)) return field_of_integer(*number);
       break;
     case HeaderType::timestamp:
       if (const auto number = parse_number<std::uint64_t>(text)) return {AMQP_FIELD_KIND_TIMESTAMP, {.u64 = *number}};

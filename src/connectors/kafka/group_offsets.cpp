@@ -39,10 +39,8 @@ void GroupOffsets::stage(Offsets offsets, std::uint64_t count) {
 Result<void> GroupOffsets::commit(std::uint64_t intake_count, Clock::time_point deadline) {
   // Kafka deletes a group's offsets with the topic. Committing our position in the old topic would skip the start of the new one.
   FLEXI_TRY(const auto current, query(committed_, deadline));
-  if (std::any_of(current.begin(), current.end(), has_no_offset)) {
-    release();
-    return core::conflict(client_.address().name + " has been recreated, and is read from its beginning");
-  }
+  if (std::any_of(current.begin(), current.end(), has_no_offset))
+    return core::not_found(client_.address().name + " has been recreated, and is read from its beginning");
   Offsets due;
   auto end = staged_.begin();
   for (; end != staged_.end() && end->count <= intake_count; ++end)

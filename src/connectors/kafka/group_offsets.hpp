@@ -24,7 +24,7 @@ class GroupOffsets {
   /// `offsets` may be committed once the intake has committed `count` records.
   void stage(Offsets offsets, std::uint64_t count);
   bool has_staged() const { return !staged_.empty(); }
-  /// @return conflict if the topic has been recreated; after other errors, the next call tries again
+  /// @return not_found if the topic has been deleted, which requires release(); after other errors, the next call tries again
   core::Result<void> commit(std::uint64_t intake_count, Clock::time_point deadline);
   std::uint64_t acknowledged_count() const { return acknowledged_count_; }
 

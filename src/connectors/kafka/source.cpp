@@ -141,7 +141,10 @@ class GroupMember {
   Result<void> commit() {
     auto result = group_.commit(intake_.committed_count(), Clock::now() + kGroupTimeout);
     committed_at_ = Clock::now();
-    if (!result && result.error().kind == core::ErrorKind::conflict) latest_below_ = 0;
+    if (!result && result.error().kind == core::ErrorKind::not_found) {
+      group_.release();
+      latest_below_ = 0;
+    }
     return result;
   }
 
@@ -233,6 +236,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
             }));
   // A killed member keeps its partitions until its session expires. This is the shortest timeout that brokers allow by default.
   address = address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
+  // librdkafka retries a commit for a deleted topic twice. The retries must not reach a new topic of the same name.
+  address = address.with_defaults({{"retry.backoff.ms", "2"}});
   return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), begin == "latest"));
 }
 
