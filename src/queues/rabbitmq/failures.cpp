@@ -3,7 +3,6 @@
 #include <boost/asio/redirect_error.hpp>
 
 #include "queues/rabbitmq/consumer.hpp"
-
 #include "runtime/policies/backoff.hpp"
 
 namespace flexi::queues::rabbitmq {

@@ -8,8 +8,8 @@
 
 namespace flexi::stores::sqlite {
 
-using runtime::Removal;
 using drivers::sqlite::Connection;
+using runtime::Removal;
 
 namespace {
 
