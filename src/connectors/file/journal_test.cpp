@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/journal.hpp"
 
+#include <sys/resource.h>
+
+#include <csignal>
 #include <fstream>
 #include <numeric>
 #include <sstream>
@@ -130,6 +133,25 @@ TEST_F(FileDestinationTest, ReadsAVersion1Journal) {
   deliver(*open(), {1, 20});
   deliver(*open(), {1, 20, 30});
   EXPECT_EQ(text_of(path), "1\n20\n30\n");
+}
+
+TEST_F(FileDestinationTest, TakesBackAWriteThatRanOutOfSpace) {
+  const auto before = lines_of(range(1000, 2000));
+  append(before);
+  const auto to = open();
+  core::Outgoing record{.record = {.value = "12345"}, .id = "12345"};
+  rlimit original{};
+  ::getrlimit(RLIMIT_FSIZE, &original);
+  const rlimit tight{before.size() + 3, original.rlim_max};
+  std::signal(SIGXFSZ, SIG_IGN);
+  ::setrlimit(RLIMIT_FSIZE, &tight);
+  const auto result = to->deliver({.records = {&record, 1}, .label = label});
+  ::setrlimit(RLIMIT_FSIZE, &original);
+  EXPECT_FALSE(result);
+  EXPECT_FALSE(record.finished());
+  EXPECT_EQ(text_of(path), before);
+  deliver(*to, {12345});
+  EXPECT_EQ(text_of(path), before + "12345\n");
 }
 
 TEST_F(FileDestinationTest, IgnoresDamagedJournalLines) {
