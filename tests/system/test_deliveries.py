@@ -8,11 +8,14 @@ import signal
 import time
 
 import pytest
-from conftest import ON_SERVICES, eventually, run_cli
+from conftest import ON_SERVICES, embedded_only, eventually, run_cli
 from flow_support import suggested_command
 from scripted_service import Service
 
 QUICK = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1", "FLEXI_BROKER_CIRCUIT_FAILURES": "0", "FLEXI_HTTP_CLIENT_FAILURES": "0"}
+
+needs_journal = embedded_only("RabbitMQ keeps neither receipts nor the keys of delivered messages")
+needs_one_process = embedded_only("the broker and the listener each have their own settings and destination states")
 
 
 @pytest.fixture
@@ -31,6 +34,7 @@ def receipt_of(client, answer):
     return client.get(f"/receipts/{answer.headers['X-Flexi-Id']}").json()["data"]
 
 
+@needs_journal
 def test_each_destination_gets_each_message_for_itself(make_instance, services, tmp_path):
     """One that refuses keeps its dead letter, one that is down is tried until it is back, and neither holds up the others."""
     up, refusing = services
@@ -69,6 +73,7 @@ def test_each_destination_gets_each_message_for_itself(make_instance, services, 
     assert up.requests[0]["headers"]["x-flexi-id"] == answer.headers["X-Flexi-Id"]
 
 
+@needs_journal
 def test_the_same_key_again_is_the_same_message_everywhere(make_instance, services):
     instance = make_instance(settings=QUICK | {"FLEXI_ACTIONS_ORDERS_TO": ",".join(service.url for service in services)}).start()
     with instance.client() as client:
@@ -98,6 +103,7 @@ def test_an_action_has_attempts_of_its_own(make_instance, services):
     assert len(services[0].requests) == 3
 
 
+@needs_journal
 def test_sources_bring_messages_of_an_action(make_instance, services, tmp_path):
     (tmp_path / "in.jsonl").write_text('{"n":1}\n{"n":2}\n')
     settings = {"FLEXI_ACTIONS_ORDERS_TO": services[0].url, "FLEXI_ACTIONS_ORDERS_FROM": f"file://{tmp_path}/in.jsonl?follow=yes"}
@@ -114,6 +120,7 @@ def test_sources_bring_messages_of_an_action(make_instance, services, tmp_path):
         assert hops[0]["at"] == f"from:file://{tmp_path}/in.jsonl"
 
 
+@needs_journal
 def test_each_message_of_a_large_batch_has_its_receipt(make_instance, tmp_path):
     count, orders, out = 3000, tmp_path / "in.jsonl", tmp_path / "out.jsonl"
     orders.write_text("".join(f'{{"n":{n}}}\n' for n in range(count)))
@@ -130,6 +137,7 @@ def test_each_message_of_a_large_batch_has_its_receipt(make_instance, tmp_path):
         assert (ledger["adds_up"], ledger["accepted"]) == (True, count)
 
 
+@needs_one_process
 def test_the_system_says_which_destination_is_down(make_instance, services, tmp_path):
     file = tmp_path / "there" / "orders.jsonl"
     settings = {"FLEXI_ACTIONS_ORDERS_TO": f"{services[0].url},file://{file}"}
@@ -203,6 +211,7 @@ shape = "json_object('order', payload -> '$.id')"
 """
 
 
+@needs_journal
 def test_messages_are_left_out_and_shaped(make_instance, services, tmp_path):
     file = tmp_path / "shaped.toml"
     file.write_text(SHAPED.format(url=services[0].url))
@@ -238,6 +247,7 @@ to = ["{0}"]
 """
 
 
+@needs_one_process
 def test_actions_change_without_a_restart(make_instance, services, tmp_path):
     file = tmp_path / "changed.toml"
     file.write_text(TWO.format(services[0].url))
@@ -276,6 +286,7 @@ def test_actions_change_without_a_restart(make_instance, services, tmp_path):
         assert client.post("/handle", json={"action": "log", "log": {"name": "a", "data": "b"}}).status_code == 202
 
 
+@needs_one_process
 def test_a_hang_up_signal_reads_the_settings_again(make_instance, services, tmp_path):
     file = tmp_path / "changed.toml"
     file.write_text("")
