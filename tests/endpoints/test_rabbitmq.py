@@ -191,7 +191,7 @@ def test_an_invalid_message_holds_up_no_other(vhost, channel, tmp_path, headers)
 def test_a_quorum_queue_redelivers_under_the_same_id(vhost, channel, tmp_path):
     channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum"})
     out = tmp_path / "out.jsonl"
-    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders", f"file://{out}"):
+    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders&prefetch=500", f"file://{out}"):
         eventually(lambda: channel.queue_declare("orders", passive=True).method.consumer_count, "the source has subscribed")
         gate.freeze("up")  # holds back the acknowledgements
         for body in numbers(0, 1000):

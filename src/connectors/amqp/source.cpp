@@ -28,7 +28,7 @@ namespace {
 constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000};
 
 struct SourceOptions {
-  std::int64_t prefetch = 500;
+  std::int64_t prefetch = 1000;
   std::string begin = "latest", properties = "common";
 };
 
