@@ -60,6 +60,7 @@ bool Admission::is_in_use(const History& history, const std::vector<Disposition>
 }
 
 Result<std::uint64_t> Admission::admit(const SourceBatch& batch) {
+  if (active_.empty()) return core::unavailable(batch.source.identity.label + " has no destination");
   const auto hops = source_hop(batch.source.identity.display, appender_.now());
   auto duplicates = batch.redeliveries;
   if (!batch.has_text_ids) {

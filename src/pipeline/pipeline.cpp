@@ -44,8 +44,9 @@ void Pipeline::Impl::stop_readers_missing_from(const std::vector<FlowSpec>& want
   for (auto& [id, reader] : readers) {
     const auto is_same = [&running = reader->spec()](const SourceSpec& spec) { return spec.identity == running.identity && spec.settings == running.settings; };
     const auto keeps_it = [&](const FlowSpec& action) {
-      const auto is_before = [&action](const FlowSpec& old) { return old.action == action.action && old.renamed_from == action.renamed_from; };
-      return std::any_of(action.sources.begin(), action.sources.end(), is_same) && std::any_of(specs.begin(), specs.end(), is_before);
+      // A rename that has not taken effect yet may give the action another flow.
+      const auto is_former = [&action](auto& entry) { return !action.renamed_from.empty() && entry.second->flow.row().action == action.renamed_from; };
+      return std::any_of(action.sources.begin(), action.sources.end(), is_same) && std::none_of(flows.begin(), flows.end(), is_former);
     };
     if (std::none_of(wanted.begin(), wanted.end(), keeps_it)) stopping.emplace_back(std::move(reader))->request_stop();
   }

@@ -20,6 +20,7 @@ constexpr std::size_t kMaxUncommittedBytes = 4 << 20, kMaxUncommittedBatches = 4
 constexpr std::size_t kIndexEntryCost = 512;
 /// How long a stopping source waits for a journal that does not commit.
 constexpr milliseconds kFinalCommitTimeout{3000};
+constexpr milliseconds kPauseWorthReporting{5000};
 
 std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0); }
 
@@ -143,8 +144,11 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
 
 bool SourceReader::push(std::string_view checkpoint) {
   if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
-  while (!flow_.wait(std::chrono::hours(1), [this] { return stopping_ || capacity() > 0; })) {
-  }
+  for (bool reported = false; !flow_.wait(kPauseWorthReporting, [this] { return stopping_ || capacity() > 0; });)
+    if (flow_.quota().full && !std::exchange(reported, true))
+      environment_.log.warning("a source waits for the queue",
+                               {{"source", spec_.identity.display},
+                                {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
   // The first batch after a stop request is still taken, because a pipe cannot be read again.
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
 
