@@ -7,8 +7,8 @@
 
 #include "core/action.hpp"
 #include "core/hops.hpp"
+#include "stores/journal/key_index.hpp"
 #include "stores/journal/sqlite_journal.hpp"
-#include "stores/journal/tables.hpp"
 
 namespace flexi::stores::journal {
 
@@ -66,8 +66,8 @@ class QueueImport {
 
   /// They get the current time, because a source may send them again however long the process was down.
   Result<void> import_finished_ids() {
-    constexpr auto kSql = "INSERT INTO journal_keys SELECT ?2, ?3 + row_number() OVER (ORDER BY seq) - 1, id, digest, x'', ?4, 0 FROM queue_ids i "
-                          "WHERE action = ?1 AND (?5 OR length(id) = 32) AND NOT EXISTS(SELECT 1 FROM journal_keys k WHERE k.id = i.id AND +k.flow = ?2)";
+    constexpr auto kSql = "INSERT INTO journal_keys SELECT ?2, ?3 + row_number() OVER (ORDER BY seq) - 1, id, digest, x'', ?4, 0 FROM queue_ids "
+                          "WHERE action = ?1 AND (?5 OR length(id) = 32)";
     FLEXI_TRY(query(c_, kSql, label_, flow_.id, flow_.end, now_, cursor_ != 0).run());
     flow_.end += c_.changes();
     return core::ok();
@@ -146,7 +146,7 @@ Result<void> import_queue(Connection& c) {
     if (core::find_action(label)) continue;
     FLEXI_TRY(QueueImport(c, label).run(first_time));
   }
-  return core::ok();
+  return labels.empty() ? core::ok() : extend_key_index(c);
 }
 
 }  // namespace

@@ -33,7 +33,8 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
   CREATE TABLE journal_keys(
     flow INTEGER NOT NULL, at_offset INTEGER NOT NULL, id TEXT NOT NULL, digest INTEGER NOT NULL, targets BLOB NOT NULL, at INTEGER NOT NULL,
     expires_at INTEGER NOT NULL, PRIMARY KEY(flow, at_offset)) WITHOUT ROWID;
-  CREATE INDEX journal_keys_by_id ON journal_keys(id);
+  CREATE TABLE journal_key_index(hash INTEGER NOT NULL, flow INTEGER NOT NULL, at_offset INTEGER NOT NULL, PRIMARY KEY(hash, flow, at_offset)) WITHOUT ROWID;
+  CREATE TABLE journal_indexed(flow INTEGER PRIMARY KEY, end_offset INTEGER NOT NULL);
   CREATE TABLE journal_held(
     serial INTEGER PRIMARY KEY, flow INTEGER NOT NULL, cursor INTEGER NOT NULL, id TEXT NOT NULL, state INTEGER NOT NULL, at INTEGER NOT NULL,
     attempts INTEGER NOT NULL, reason TEXT NOT NULL, entry BLOB NOT NULL);
@@ -89,7 +90,10 @@ std::vector<std::string> compress_batches(const core::Transaction& transaction) 
     const auto bytes = row.batch->bytes();
     const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
     auto& compressed = all.emplace_back(bound, '\0');
-    compressed.resize(LZ4_compress_default(bytes.data(), compressed.data(), size, bound));
+    // If a sample barely shrinks, the highest acceleration reduces LZ4 to a copy.
+    constexpr int kSampleBytes = 16 << 10, kHighestAcceleration = 65'537;
+    const bool incompressible = size > 4 * kSampleBytes && LZ4_compress_default(bytes.data(), compressed.data(), kSampleBytes, bound) > kSampleBytes * 4 / 5;
+    compressed.resize(LZ4_compress_fast(bytes.data(), compressed.data(), size, bound, incompressible ? kHighestAcceleration : 1));
   }
   return all;
 }

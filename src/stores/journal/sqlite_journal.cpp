@@ -4,7 +4,7 @@
 #include <cstring>
 #include <mutex>
 
-#include "stores/journal/tables.hpp"
+#include "stores/journal/key_index.hpp"
 
 namespace flexi::stores::journal {
 
@@ -18,11 +18,6 @@ constexpr std::size_t kMaxHeldBytes = 8 << 20, kMaxPurgedKeys = 2048, kMaxIdleRe
 
 core::BatchRow read_batch_row(const Statement& row) {
   return {row.integer(0), offset_at(row, 1), offset_at(row, 2), decode_targets(row.text_view(3)), time_at(row, 4), row.text(5), row.integer(6)};
-}
-
-core::KeyRow read_key(const Statement& row) {
-  return {row.integer(0),  offset_at(row, 1), row.text(2), static_cast<std::uint64_t>(row.integer(3)), decode_targets(row.text_view(4)),
-          time_at(row, 5), time_at(row, 6)};
 }
 
 core::HeldRow read_held(const Statement& row) {
@@ -40,7 +35,9 @@ class SqliteJournal : public core::Journal {
 
   Result<void> commit(const core::Transaction& transaction) override {
     const auto compressed = compress_batches(transaction);
-    return transact([&](Connection& c) { return write(c, transaction, compressed); });
+    FLEXI_TRY(transact([&](Connection& c) { return write(c, transaction, compressed); }));
+    if (key_index_.add(transaction.keys)) (void)store_recent_keys();  // after a failure they stay in memory
+    return core::ok();
   }
 
   Result<std::optional<core::BatchRow>> read(RowId flow, Offset offset) override {
@@ -74,15 +71,7 @@ class SqliteJournal : public core::Journal {
 
   Result<std::vector<core::KeyRow>> find_keys(RowId flow, std::span<const std::string_view> ids) override {
     FLEXI_TRY(const auto c, reader());
-    auto snapshot = c->use("SELECT 1 FROM journal_state");  // while it is open, all lookups share one read transaction
-    FLEXI_TRY(snapshot.step());
-    std::vector<core::KeyRow> all;
-    for (const auto id : ids) {
-      FLEXI_TRY(auto keys, collect(query(*c, "SELECT * FROM journal_keys WHERE id = ? ORDER BY flow, at_offset", id), read_key));
-      for (auto& key : keys)
-        if (flow == 0 || key.flow == flow) all.push_back(std::move(key));
-    }
-    return all;
+    return key_index_.find(*c, flow, ids);
   }
 
   Result<std::vector<core::HeldRow>> find_held(std::string_view id) override {
@@ -132,13 +121,16 @@ class SqliteJournal : public core::Journal {
     FLEXI_TRY(const auto end, purgeable_end(range, before, below));
     if (end == range.first) return end;
     constexpr auto kKeys = "DELETE FROM journal_keys WHERE flow = ?1 AND at_offset >= ?2 AND at_offset < ?3 "
-                           "AND NOT EXISTS(SELECT 1 FROM journal_held h WHERE h.id = journal_keys.id AND h.flow = ?1)";
+                           "AND NOT EXISTS(SELECT 1 FROM journal_held h WHERE h.id = journal_keys.id AND +h.flow = ?1) RETURNING *";
     constexpr auto kDeliveries =
         "DELETE FROM journal_deliveries AS d WHERE cursor IN (SELECT id FROM journal_cursors WHERE flow = ?1) AND end_offset > ?2 AND end_offset <= ?3 "
         "AND NOT EXISTS(SELECT 1 FROM journal_keys k WHERE k.flow = ?1 AND at_offset >= d.first_offset AND at_offset < d.end_offset) "
         "AND NOT EXISTS(SELECT 1 FROM journal_batches b WHERE b.flow = ?1 AND b.end_offset > d.first_offset AND b.end_offset <= d.end_offset)";
     FLEXI_TRY(transact([&](Connection& c) -> Result<void> {
-      FLEXI_TRY(query(c, kKeys, range.flow, range.first, end).run());
+      FLEXI_TRY(const auto keys, collect(query(c, kKeys, range.flow, range.first, end), read_key));
+      for (const auto& key : keys) {
+        FLEXI_TRY(remove_from_key_index(c, key));
+      }
       return query(c, kDeliveries, range.flow, range.first, end).run();
     }));
     return end;
@@ -151,6 +143,12 @@ class SqliteJournal : public core::Journal {
  private:
   virtual Result<Lease> reader() = 0;
   virtual Result<void> transact(const Job& job) = 0;
+
+  Result<void> store_recent_keys() {
+    FLEXI_TRY(transact(extend_key_index));
+    FLEXI_TRY(const auto c, reader());
+    return key_index_.shrink(*c);
+  }
 
   /// The offset of the first key that must stay, or that is too many for one commit.
   Result<Offset> purgeable_end(const core::Transaction::Range& range, core::Timestamp before, Offset below) {
@@ -170,6 +168,8 @@ class SqliteJournal : public core::Journal {
       }
     }
   }
+
+  KeyIndex key_index_;
 };
 
 class DatabaseJournal final : public SqliteJournal {
