@@ -11,7 +11,6 @@ using core::Result;
 
 namespace {
 
-constexpr std::int64_t kMaxCachedBytes = 12 << 20;
 constexpr std::size_t kMaxCachedBatches = 1024;
 
 }  // namespace
@@ -61,6 +60,14 @@ QuotaStatus Flow::quota() const {
   quota.bytes += reserved_bytes_;
   quota.full = quota.messages >= environment_.limits.max_messages || quota.bytes >= environment_.limits.max_bytes;
   return quota;
+}
+
+std::int64_t Flow::least_pending_bytes() const {
+  std::lock_guard lock(mutex_);
+  auto least = std::numeric_limits<std::int64_t>::max();
+  for (auto& [id, cursor] : cursors_)
+    if (!cursor.row.parked) least = std::min(least, cursor.row.counts.pending_bytes);
+  return least;
 }
 
 Result<void> Flow::commit(const core::Transaction& transaction) {

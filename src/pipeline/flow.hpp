@@ -19,6 +19,8 @@ using Targets = std::vector<core::RowId>;
 
 /// A batch is closed when it reaches either limit.
 inline constexpr std::size_t kMaxBatchRecords = 16'384, kMaxBatchBytes = 1 << 20;
+/// The newest batches stay in memory, up to this size, until their cursors have passed them.
+inline constexpr std::int64_t kMaxCachedBytes = 12 << 20;
 /// Between attempts to use a journal that fails, for example because the disk is full.
 inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono::milliseconds(50), .longest = std::chrono::seconds(2)};
 
@@ -38,6 +40,8 @@ class Flow {
   Targets active_cursors() const;
   /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.
   QuotaStatus quota() const;
+  /// The backlog of the active cursor that is furthest ahead.
+  std::int64_t least_pending_bytes() const;
   /// Counts records that wait for a commit towards the quota; negative numbers release them.
   void reserve(std::int64_t messages, std::int64_t bytes) { reserved_messages_ += messages, reserved_bytes_ += bytes; }
   /// Increases with every transaction.

@@ -15,12 +15,12 @@ namespace {
 
 constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::seconds(1), .longest = std::chrono::seconds(30)};
 // What one source may have waiting for a commit. This also bounds how long the commit delays other users of the database.
-constexpr std::size_t kMaxUncommittedBytes = 4 << 20, kMaxUncommittedBatches = 4096;
+constexpr std::size_t kMaxUncommittedBytes = 2 << 20, kMaxUncommittedBatches = 4096;
 /// A record with a text id costs an index entry, which takes about as long to commit as this many bytes.
 constexpr std::size_t kIndexEntryCost = 512;
 /// How long a stopping source waits for a journal that does not commit.
 constexpr milliseconds kFinalCommitTimeout{3000};
-constexpr milliseconds kPauseWorthReporting{5000};
+constexpr milliseconds kPauseWorthReporting{5000}, kMaxYield{50};
 
 std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0); }
 
@@ -142,13 +142,23 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   return batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < kMaxBatchBytes;
 }
 
-bool SourceReader::push(std::string_view checkpoint) {
-  if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
+void SourceReader::wait_for_room() {
   for (bool reported = false; !flow_.wait(kPauseWorthReporting, [this] { return stopping_ || capacity() > 0; });)
     if (flow_.quota().full && !std::exchange(reported, true))
       environment_.log.warning("a source waits for the queue",
                                {{"source", spec_.identity.display},
                                 {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
+  // A source that is only a little faster than its fastest destination yields to it. Their batches then come from memory, and the journal stays short.
+  if (batch_->bytes().size() < kMaxBatchBytes / 2) return;
+  flow_.wait(kMaxYield, [this] {
+    const auto backlog = flow_.least_pending_bytes();
+    return stopping_ || backlog < kMaxCachedBytes / 3 || backlog > kMaxCachedBytes;
+  });
+}
+
+bool SourceReader::push(std::string_view checkpoint) {
+  if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
+  wait_for_room();
   // The first batch after a stop request is still taken, because a pipe cannot be read again.
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
 

@@ -45,6 +45,7 @@ class SourceReader final : private core::Intake {
   core::Result<void> load();
   core::Result<void> run();
   void begin_batch();
+  void wait_for_room();
   /// Empty: the record keeps its position id.
   std::string text_id_of(const core::Record& record, const core::Origin& origin) const;
   bool wait_for_commits(std::chrono::milliseconds timeout, const std::function<bool()>& ready);

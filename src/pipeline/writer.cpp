@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds kMaintenanceInterval{1}, kIdleTrimInterval{60};
 /// Trimming after this many new bytes lets the database reuse its pages instead of growing.
-constexpr std::int64_t kTrimAfterBytes = 16 << 20;
+constexpr std::int64_t kTrimAfterBytes = 4 << 20;
 constexpr std::size_t kMaxReleased = 1024;
 
 core::Error try_later(std::string message) {

@@ -80,6 +80,12 @@ Result<Copied> run_copy(const Settings& settings, const std::string& file, const
   return progress_of(flows->pipeline().status());
 }
 
+/// Large pages take a quarter off the time of a file copy. A server keeps small ones, because most of its commits are small.
+Result<void> create_database(const std::string& file) {
+  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write_create));
+  return connection->execute("PRAGMA page_size = 32768; PRAGMA journal_mode = WAL");  // no effect on an existing one
+}
+
 /// Returns the space of delivered batches to the file system.
 Result<void> shrink_database(const std::string& file) {
   FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
@@ -101,6 +107,7 @@ Result<Copied> copy(Settings settings, const std::string& from, const std::vecto
 
   FLEXI_TRY(settings.data_dir, claim_copy_folder(settings.data_dir, action));
   FLEXI_TRY(const auto directory, DataDirectory::open(settings.data_dir));
+  FLEXI_TRY(create_database(directory.database_file()));
   FLEXI_TRY(auto copied, run_copy(settings, directory.database_file(), report));
   if (copied.waiting == 0) (void)shrink_database(directory.database_file());  // if it fails, the next run reuses the space
   copied.folder = settings.data_dir;

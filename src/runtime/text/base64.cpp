@@ -22,13 +22,16 @@ constexpr std::array<std::uint8_t, 256> kValues = [] {
 }  // namespace
 
 void append_base64(std::string& out, std::string_view bytes) {
-  out.reserve(out.size() + (bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const std::size_t n = std::min<std::size_t>(3, bytes.size() - i);
+  const auto begin = out.size();
+  out.resize(begin + (bytes.size() + 2) / 3 * 4, '=');
+  char* next = out.data() + begin;
+  const auto encode_group = [&](std::size_t n) {
     std::uint32_t group = 0;
-    for (std::size_t k = 0; k < 3; ++k) group = group << 8 | (k < n ? static_cast<unsigned char>(bytes[i + k]) : 0u);
-    for (std::size_t k = 0; k < 4; ++k) out += k <= n ? kDigits[group >> (18 - 6 * k) & 63] : '=';
-  }
+    for (std::size_t k = 0; k < 3; ++k) group = group << 8 | (k < n ? static_cast<unsigned char>(bytes[k]) : 0u);
+    for (std::size_t k = 0; k <= n; ++k) *next++ = kDigits[group >> (18 - 6 * k) & 63];
+  };
+  for (; bytes.size() >= 3; bytes.remove_prefix(3)) encode_group(3);
+  if (!bytes.empty()) encode_group(bytes.size());
 }
 
 std::string base64_encode(std::string_view bytes) {
