@@ -191,6 +191,11 @@ TEST_F(Scenario, AWebhooksBacklogFollowsItsNameToAnOrderedDestination) {
   EXPECT_THAT(stored, ElementsAre("1", "3"));
 }
 
+TEST(StoredNames, PositionIdsKeepTheirValues) {
+  const auto id = pipeline::position_id(pipeline::partition_base("orders\nkafka://one/orders", "0"), 17, {.value = "{}", .key = "a"});
+  EXPECT_EQ(core::Entry{.position_id = id}.id(), "7ea491f08e040b8004da4d5c2844e0b6");
+}
+
 TEST(StoredNames, TheNameHashIsThatOfTheFirstRelease) {
   for (const std::string name : {"", "copy@file:a @file:b", "12345678"}) EXPECT_EQ(runtime::name_hash(name), std::hash<std::string>()(name));
 }

@@ -34,7 +34,8 @@ void print_receipt(const json::object& data) {
 }
 
 void print_ledger(const json::object& data) {
-  constexpr const char* kColumns[] = {"accepted", "stored", "dead_lettered", "discarded", "expired", "in_flight", "unaccounted", "duplicates", "redelivered", "filtered"};
+  constexpr const char* kColumns[] = {"accepted",  "stored",      "dead_lettered", "discarded",   "expired",
+                                      "in_flight", "unaccounted", "duplicates",    "redelivered", "filtered"};
   const auto print = [&](const std::string& action, const std::string& way, const json::object* line) {
     std::printf("%-16s %-7s", printable(action).c_str(), printable(way).c_str());
     for (auto* column : kColumns) std::printf(" %13s", line ? text(*line, column).c_str() : column);

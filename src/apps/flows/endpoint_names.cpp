@@ -125,11 +125,13 @@ EndpointIdentity identity_of_url(const std::string& url) {
 
 std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries) {
   std::vector<EndpointIdentity> identities;
-  std::map<std::string, int> uses;
+  std::map<std::string, int> uses, unnamed_at;
   for (auto& entry : entries) {
     auto& identity = identities.emplace_back(identity_of_url(entry.url));
     identity.name = entry.name;
     identity.display = entry.name.empty() ? identity.plain_display : entry.name;
+    // Entries that differ only in what an address leaves out, such as the login or the consumer group, are told apart by their order.
+    if (const int number = entry.name.empty() ? ++unnamed_at[identity.address] : 1; number > 1) identity.address += "#" + std::to_string(number);
     ++uses[identity.display];
   }
   for (auto& identity : identities) {

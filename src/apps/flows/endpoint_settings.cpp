@@ -24,7 +24,7 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
   for (auto& entry : action.from) {
     const auto address = canonical_address(entry.url);
     if (auto source = open_source(entry.url); !source) problems.push_back({name + ".from", source.error().message});
-    else if (entry.name.empty() && !unnamed_sources.insert(address).second)
+    else if (entry.name.empty() && !unnamed_sources.insert(address.starts_with("file:") ? address : entry.url).second)
       problems.push_back({name + ".from", source.value().name + " is listed twice: remove one, or name them with { name = \"…\", url = \"…\" }"});
     else if (address != "file:-") used.insert(address);  // standard input is not standard output
   }

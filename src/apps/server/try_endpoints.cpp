@@ -15,8 +15,8 @@ namespace flexi::apps {
 
 namespace asio = boost::asio;
 using core::Result;
-using std::chrono::milliseconds;
 using drivers::Endpoint;
+using std::chrono::milliseconds;
 
 namespace {
 

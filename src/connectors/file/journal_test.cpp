@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "connectors/file/file.hpp"
+#include "connectors/file/intent.hpp"
 #include "tests/support/folder_test.hpp"
 
 namespace flexi::connectors::file {
@@ -133,6 +134,14 @@ TEST_F(FileDestinationTest, ReadsAVersion1Journal) {
   deliver(*open(), {1, 20});
   deliver(*open(), {1, 20, 30});
   EXPECT_EQ(text_of(path), "1\n20\n30\n");
+}
+
+TEST(FileIntent, ReadsAVersion2Line) {
+  const auto intent = Intent::decode("v2 haqdwo6X+6r6AQAQ6aO29o+Kg4oKrf/y1rnksdIZlY/TmAMAAe/ioNLK7pgDABDcI3P13EiQRMebK7rPUwqF").value();
+  EXPECT_TRUE(intent.matches("{\"k\":1}\n{\"k\":2}\n"));
+  EXPECT_EQ(intent.last_offset, 1u);
+  ASSERT_EQ(intent.ids.size(), 2u);
+  EXPECT_EQ(intent.ids[1], fingerprint("bf1c82972d63274d4d71f38056c6ccaf", checksum_of("copy@file:out")));
 }
 
 TEST_F(FileDestinationTest, TakesBackAWriteThatRanOutOfSpace) {

@@ -118,7 +118,9 @@ void add_open_decisions(const dom::object& system, std::vector<Condition>& all) 
 /// A full quota is a cause of its own, so that it is reported even after the warning that preceded it.
 void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "quotas")) {
-    const auto percent_of = [&row](const char* used, const char* limit) { return number_of(row, used) * 100 / std::max<std::int64_t>(number_of(row, limit), 1); };
+    const auto percent_of = [&row](const char* used, const char* limit) {
+      return number_of(row, used) * 100 / std::max<std::int64_t>(number_of(row, limit), 1);
+    };
     const auto percent = std::max(percent_of("messages", "max_messages"), percent_of("bytes", "max_bytes"));
     const auto action = text_of(row, "action");
     if (percent >= threshold_percent) all.push_back({"quota: " + action, "the quota of " + action + " is " + std::to_string(percent) + " % full"});
