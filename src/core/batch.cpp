@@ -23,6 +23,7 @@ enum EntryFlag : unsigned {
   has_context = 64,
   caller_chose_id = 128,
   value_is_payload = 256,
+  has_key_scope = 512,
 };
 
 constexpr auto kDigitPairs = [] {
@@ -68,6 +69,7 @@ void Entry::encode(std::string& out) const {
   if (accepted_at != Timestamp{}) flags |= has_context;
   if (id_from_caller) flags |= caller_chose_id;
   if (is_payload) flags |= value_is_payload;
+  if (!key_scope.empty()) flags |= has_key_scope;
 
   append_varint(out, flags);
   if (flags & has_text_id) append_sized(out, text_id);
@@ -77,6 +79,7 @@ void Entry::encode(std::string& out) const {
   if (flags & has_content_type) append_sized(out, record.content_type);
   if (flags & has_headers) append_sized(out, record.headers.encoded);
   if (flags & has_event_time) append_time(out, record.event_time);
+  if (flags & has_key_scope) append_sized(out, key_scope);
   if (!(flags & has_context)) return;
   for (const auto time : {accepted_at, expires_at}) append_time(out, time);
   for (const auto text : {traceparent, caller, hops}) append_sized(out, text);
@@ -94,6 +97,7 @@ Entry Entry::decode(ByteReader& reader) {
   if (flags & has_content_type) entry.record.content_type = reader.sized();
   if (flags & has_headers) entry.record.headers.encoded = reader.sized();
   if (flags & has_event_time) entry.record.event_time = read_time(reader);
+  if (flags & has_key_scope) entry.key_scope = reader.sized();
   if (!(flags & has_context)) return entry;
   for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
   for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();

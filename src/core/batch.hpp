@@ -7,6 +7,7 @@
 //   id            a string, or the two halves of a PositionId as 8 little-endian bytes each
 //   value, key, content type, headers      strings, each optional
 //   event time                             microseconds since 1970, optional
+//   key scope                              a string, optional
 //   accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
@@ -40,6 +41,7 @@ struct Entry {
   std::string_view text_id{};  ///< empty: position_id is its id
   PositionId position_id{};
   bool id_from_caller = false;
+  std::string_view key_scope{};  ///< the action in which the caller's key is unique; empty: that of its flow
   bool is_payload = false;  ///< the value is a caller's JSON as it was sent, possibly a `$message` envelope
 
   Timestamp accepted_at{};  ///< zero: when its batch was appended, and the following fields are empty

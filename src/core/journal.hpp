@@ -22,7 +22,7 @@ using Offset = std::uint64_t;  ///< of a record in its flow; there may be gaps b
 struct FlowRow {
   RowId id = 0;
   std::string action{};
-  std::string first_action{};  ///< its name before any rename; ids made by `id=` depend on it
+  std::string first_action{};  ///< its name before any rename, made unique; the scope of its ids at destinations
   Offset end = 0;              ///< of the next record
   std::int64_t bytes = 0;      ///< of all its batches, uncompressed
 };

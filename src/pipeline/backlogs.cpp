@@ -16,14 +16,20 @@ struct Pipeline::Impl::Evacuation {
 
   /// @param appender of the flow that receives the records
   /// @return how many it has staged; 0: the backlog is empty
-  Result<std::size_t> stage(core::Journal& journal, core::RowId cursor, Window& window, core::Transaction& transaction, Appender& appender) const {
+  Result<std::size_t> stage(const Flow& from, core::RowId cursor, Window& window, core::Transaction& transaction, Appender& appender) const {
     constexpr std::size_t kStepRecords = 4096;
+    auto& journal = from.environment().journal;
+    // The receiving action may have used the same key for another message.
+    const auto scoped = [scope = from.row().first_action](core::Entry entry) {
+      if (entry.id_from_caller && entry.key_scope.empty()) entry.key_scope = scope;
+      return entry;
+    };
     FLEXI_TRY(window.fill(kStepRecords, kMaxBatchBytes, Window::Storage::shared));
     for (auto& item : window.items()) {
       item.outcome = outcome;
       item.edit_failures().reason = reason;
       if (outcome != Outcome::moved) continue;
-      FLEXI_TRY(appender.add_again(item.entry(), to.id));
+      FLEXI_TRY(appender.add_again(scoped(item.entry()), to.id));
       transaction.change(to.id).added.accepted += 1;
     }
     window.progress().crash = {};
@@ -40,6 +46,7 @@ struct Pipeline::Impl::Evacuation {
         transaction.change(cursor).added.accepted -= 1;
         transaction.change(to.id).added.accepted += 1;
         row.flow = to.flow, row.cursor = to.id;
+        row.entry = scoped(core::Entry::decode(row.entry)).encode();
       } else {
         row.state = outcome == Outcome::dead ? HeldRow::State::dead : HeldRow::State::discarded;
         row.at = appender.now(), row.reason = reason;
@@ -79,7 +86,7 @@ Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorR
       auto writes = to.flow.lock_writes();
       core::Transaction transaction;
       Appender appender(to.flow, transaction);
-      FLEXI_TRY(const auto count, how.stage(environment.journal, cursor.id, window, transaction, appender));
+      FLEXI_TRY(const auto count, how.stage(from, cursor.id, window, transaction, appender));
       if (count == 0) break;
       if (moved.messages > 0 && budget.expired()) return moved.more = true, moved;
       appender.finish();
@@ -97,6 +104,10 @@ Result<Pipeline::Moved> Pipeline::reassign_backlog(const std::string& label, con
   std::lock_guard lock(impl_->administration);
   FLEXI_TRY(const auto parked, cursors_labelled(impl_->all_cursors(), Wanted::parked, label));
   FLEXI_TRY(const auto to, cursors_labelled(impl_->all_cursors(), Wanted::configured, to_label));
+  const auto action = impl_->flow(parked.front().flow).row().action;
+  const auto reshapes = [&action](const FlowSpec& spec) { return spec.action == action && spec.destinations.front().shape; };
+  if (to.front().flow != parked.front().flow && std::any_of(impl_->specs.begin(), impl_->specs.end(), reshapes))
+    return core::conflict(label + " would bypass the `when` and `shape` of " + action + ": reassign it to a destination of that action");
   return impl_->evacuate(parked, {.outcome = Outcome::moved, .to = to.front()}, context);
 }
 

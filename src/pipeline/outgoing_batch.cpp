@@ -44,9 +44,10 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
   }
 
   // A caller's key is unique only within its action, and two actions may share a destination.
-  const bool scoped = entry.id_from_caller && action_.size() + 1 + id.size() <= core::MessageId::kMaxBytes;
+  const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
+  const bool scoped = entry.id_from_caller && scope.size() + 1 + id.size() <= core::MessageId::kMaxBytes;
   records_.push_back({.record = record,
-                      .id = scoped ? texts_.emplace_back(action_).append(".").append(id) : id,
+                      .id = scoped ? texts_.emplace_back(scope).append(".").append(id) : id,
                       .offset = offset,
                       .by_id = !entry.text_id.empty(),
                       .id_from_caller = entry.id_from_caller,

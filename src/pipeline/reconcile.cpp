@@ -23,6 +23,9 @@ std::string shell_quoted(std::string_view text) {
   return quoted + "'";
 }
 
+/// For an action that reuses the former name of another, whose ids and consumer groups still have that name.
+std::string numbered(const std::string& action, core::RowId flow) { return action + "--" + std::to_string(flow); }
+
 bool answers_to(const EndpointIdentity& stored, const std::string& text) {
   return !text.empty() && (text == stored.name || text == stored.address || text == stored.display || text == stored.plain_display || text == stored.label);
 }
@@ -71,7 +74,10 @@ class Reconciler {
       former->action = spec.action;
       return result_.changes.flows.emplace_back(*former);
     }
-    return own ? *own : result_.changes.flows.emplace_back(core::FlowRow{++last_id_, spec.action, spec.action});
+    if (own) return *own;
+    const auto id = ++last_id_;
+    const bool taken = std::any_of(stored_.flows.begin(), stored_.flows.end(), [&spec](auto& row) { return row.first_action == spec.action; });
+    return result_.changes.flows.emplace_back(core::FlowRow{id, spec.action, taken ? numbered(spec.action, id) : spec.action});
   }
 
   /// Gives each spec without a match the newest unclaimed row that fits.
@@ -139,6 +145,9 @@ class Reconciler {
     if (match) {
       auto row = *match;
       if (row.identity.kind != identity.kind) row.checkpoint.clear();
+      if (row.identity.address != identity.address)
+        result_.notes.push_back(identity.label +
+                                ": its address has changed; it resumes if that is the same file, table or stream, and otherwise starts afresh");
       row.flow = flow, row.identity = identity, row.retired = false;
       if (row != *match) result_.changes.sources.push_back(row);
       return Reconciliation::Source{std::move(row)};
@@ -152,15 +161,18 @@ class Reconciler {
       return Reconciliation::Source{.waiting = std::move(reason)};
     }
 
+    const bool taken =
+        std::any_of(stored_.sources.begin(), stored_.sources.end(), [&](auto& other) { return other.flow != flow && other.first_action == action.action; });
+    const auto owner = taken ? numbered(action.action, flow) : action.action;
     core::SourceRow row{.id = ++last_id_,
                         .flow = flow,
                         .identity = identity,
-                        .first_action = action.action,
+                        .first_action = owner,
                         .first_display = identity.plain_display,
-                        .id_seed = action.action + "\n" + identity.address,
-                        .reader = spec.reader(action.action)};
+                        .id_seed = owner + "\n" + identity.address,
+                        .reader = spec.reader(owner)};
     for (const auto& name : {action.action, action.renamed_from}) {
-      if (chosen || name.empty() || row.digest_ids_left > 0) break;
+      if (chosen || taken || name.empty() || row.digest_ids_left > 0) break;
       FLEXI_TRY(const auto former, journal_.find_former_source(name, identity.plain_display));
       if (former) row.checkpoint = former->checkpoint, row.digest_ids_left = kDigestIdsAfterUpgrade, row.first_action = name, row.reader = spec.reader(name);
     }

@@ -76,10 +76,11 @@ void Sender::adopt_destination() {
   if (!same) failure_.clear();
   lock.unlock();
 
-  action_ = flow_.row().action;
+  const auto flow = flow_.row();
+  action_ = flow.first_action;
   if (destination_) retry_ = destination_->retry;
   if (destination_ && destination_->shape)
-    filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", action_}});
+    filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", flow.action}});
   if (same) return;
   resumed_ = false;
   destination_failures_ = 0;

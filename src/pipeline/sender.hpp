@@ -81,7 +81,7 @@ class Sender {
   Window window_;
   CrashGuard guard_;
   std::optional<DestinationSpec> destination_;
-  std::string action_;
+  std::string action_;  ///< Delivery::action, which a rename must not change
   RetryPolicy retry_;
   OutgoingBatch outgoing_;
   bool resumed_ = false;

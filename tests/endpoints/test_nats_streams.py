@@ -180,3 +180,14 @@ def test_only_the_message_above_the_size_limit_of_the_stream_fails(tmp_path, log
 
 def test_stops_while_the_server_is_frozen(nats, tmp_path):
     stop_while_frozen(nats, nats.server, tmp_path)
+
+
+def test_begin_latest_reads_a_recreated_stream_from_its_start(nats, tmp_path):  # noqa: F811
+    messages = numbered(6)
+    create_stream(nats)
+    nats.put("orders", messages[:3])
+    read_until(tmp_path, nats.source("orders"), messages[:3])
+    api(nats, "STREAM.DELETE.orders")
+    create_stream(nats)
+    nats.put("orders", messages[3:])
+    read_until(tmp_path, nats.source("orders") + "?begin=latest", messages)

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "pipeline/ids.hpp"
+#include "pipeline/shape.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tests/simulation/fakes.hpp"
 
@@ -189,6 +190,64 @@ TEST_F(Scenario, AWebhooksBacklogFollowsItsNameToAnOrderedDestination) {
   calls.at(2)(core::unavailable("down"));
   run();
   EXPECT_THAT(stored, ElementsAre("1", "3"));
+}
+
+TEST_F(Scenario, KeysKeepTheirPrefixThroughARenameAndAReassignment) {
+  const auto send = [this](const std::string& action, const std::string& payload) {
+    pipeline->publish({.id = core::MessageId::parse("17").value(), .action = action, .payload = core::Json{payload}, .id_from_caller = true}, {}, [](auto) {});
+    run();
+  };
+  auto other = flow;
+  other.action = "other";
+  other.destinations[0].identity = named("other", "out");
+  down = true;
+  start();
+  ASSERT_TRUE(pipeline->configure({flow, other}));
+  send("orders", "1");
+  send("other", "2");
+  flow.renamed_from = std::exchange(flow.action, "sales");
+  flow.destinations[0].identity = named("sales", "out");
+  start();
+  ASSERT_TRUE(pipeline->reassign_backlog("other@out", "sales@out", {}));
+  down = false;
+  run(1min);
+  EXPECT_THAT(stored, ElementsAre("1", "2"));
+  EXPECT_THAT(ids, ElementsAre("orders.17", "other.17"));
+}
+
+TEST_F(Scenario, AReusedNameSharesNeitherConsumerGroupNorIdsWithTheRenamedAction) {
+  add_source({"a"});
+  start();
+  auto renamed = flow;
+  renamed.renamed_from = std::exchange(renamed.action, "sales");
+  renamed.sources[0].identity = named("sales", "in");
+  renamed.destinations[0].identity = named("sales", "out");
+  ASSERT_TRUE(pipeline->configure({renamed}));
+  renamed.renamed_from.clear();
+  ASSERT_TRUE(pipeline->configure({flow, renamed}));
+  run();
+  const auto state = journal.load().value();
+  EXPECT_EQ(state.sources.at(0).reader, "orders");
+  EXPECT_NE(state.sources.at(1).reader, "orders");
+  EXPECT_NE(state.flows.at(1).first_action, "orders");
+  EXPECT_NE(ids.at(0), ids.at(1));
+}
+
+TEST_F(Scenario, AReassignmentCannotBypassItsActionsShape) {
+  auto other = flow;
+  other.action = "other";
+  other.destinations[0].identity = named("other", "out");
+  flow.destinations[0].shape = pipeline::Shape::make("", "json_remove(payload, '$.card')").value();
+  down = true;
+  start();
+  publish("key", core::Ack::accepted, R"({"card":1})");
+  flow.destinations[0].identity = named("orders", "next");
+  ASSERT_TRUE(pipeline->configure({flow, other}));
+  EXPECT_FALSE(pipeline->reassign_backlog("orders@out", "other@out", {}));
+  EXPECT_TRUE(pipeline->reassign_backlog("orders@out", "orders@next", {}));
+  down = false;
+  run(1min);
+  EXPECT_THAT(stored, ElementsAre("{}"));
 }
 
 TEST(StoredNames, PositionIdsKeepTheirValues) {

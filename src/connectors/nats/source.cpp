@@ -56,7 +56,10 @@ class NatsSource final : public core::Source {
     if (stream_.empty()) return read_core(client, intake);
 
     FLEXI_TRY(const auto stream, api.stream_info(stream_));
-    FLEXI_TRY(auto consumer, api.open_consumer(stream_, options_.group, options_.begin == "latest" ? "new" : "all"));
+    // All of a stream that was created after the checkpoint is new.
+    const auto checkpoint = intake.checkpoint();
+    const bool recreated = !checkpoint.empty() && !checkpoint.starts_with(std::to_string(stream.created_ns) + ":");
+    FLEXI_TRY(auto consumer, api.open_consumer(stream_, options_.group, options_.begin == "latest" && !recreated ? "new" : "all"));
     if (!consumer.filter.empty() && consumer.filter != server_.subject)
       return core::invalid_argument(server_.name + ": the consumer " + consumer.name + " reads the subject " + consumer.filter + " (choose another group)");
     intake.report_connected();
