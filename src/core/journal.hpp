@@ -49,7 +49,7 @@ struct CursorRow {
   RowId id = 0, flow = 0;
   EndpointIdentity identity{};
   bool parked = false;
-  std::string progress{};  ///< pipeline::Progress
+  std::string progress{};  ///< see progress.hpp
   Offset end = 0;          ///< of the last batch that is addressed to it
   CursorCounts counts{};
 };

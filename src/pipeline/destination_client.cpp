@@ -30,7 +30,8 @@ class DestinationClient final : public core::Client {
     if (!payload) co_return core::invalid_argument("only custom actions have destinations");
     FLEXI_CO_TRY(auto content, drivers::wire::content_of(*payload));
     request.payload = core::Json{};
-    Call call{.id = id_of(request), .request = std::move(request), .content = std::move(content), .hops = std::move(context.hops)};
+    auto id = id_of(request);
+    Call call{.id = std::move(id), .request = std::move(request), .content = std::move(content), .hops = std::move(context.hops)};
     auto start = [this, &call](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
       call.completion = std::move(completion);
       enqueue(std::move(call));

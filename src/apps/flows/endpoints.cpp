@@ -83,7 +83,7 @@ Result<OpenedSource> open_source(std::string_view url, std::string reader) {
 }
 
 Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                       const transports::Process& process, pipeline::DestinationClientOptions options) {
+                                                       const drivers::wire::Process& process, pipeline::DestinationClientOptions options) {
   FLEXI_TRY(auto destination, check_destination(url));
   if (!destination) return connect(url);
   return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);

@@ -33,7 +33,7 @@ core::Result<OpenedSource> open_source(std::string_view url, std::string reader 
 core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url);
 /// Any destination as a request handler, for messages that do not come from a journal.
 core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                             const transports::Process& process, pipeline::DestinationClientOptions options = {});
+                                                             const drivers::wire::Process& process, pipeline::DestinationClientOptions options = {});
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,

@@ -15,14 +15,17 @@ constexpr milliseconds kRequestTimeout{5'000}, kObserveInterval{100};
 constexpr milliseconds kStalePullLifetime{1'000};  ///< longer than a pull of our previous connection can last
 constexpr milliseconds kExpiryMargin{500}, kMaxExpiryWait{120'000};
 constexpr std::uint64_t kMaxNakRange = 1'000'000, kNaksPerRoundTrip = 4096;
+/// nats-server 2.9 lowers the last delivered sequence whenever it picks a redelivery for a pull whose client has gone.
+constexpr std::uint64_t kLastDeliveredMargin = 256;
 
 /// The server does not list the unacknowledged sequences, but ignores a NAK for any other.
 /// @return false: the server does not take these acknowledgement subjects, or the source is stopping
 Result<bool> nak_range(Client& client, core::Intake& intake, const ConsumerInfo& consumer, std::uint64_t first, std::string_view nak) {
   const auto prefix = "$JS.ACK." + consumer.stream + "." + consumer.name + ".1.", suffix = "." + std::to_string(consumer.deliveries) + ".0.0";
-  for (auto sequence = first; sequence <= consumer.last_delivered; ++sequence) {
+  const auto last = consumer.last_delivered + kLastDeliveredMargin;
+  for (auto sequence = first; sequence <= last; ++sequence) {
     const auto subject = prefix + std::to_string(sequence) + suffix;
-    if (sequence != consumer.last_delivered && sequence % kNaksPerRoundTrip != 0) {
+    if (sequence != last && sequence % kNaksPerRoundTrip != 0) {
       append_publish(client.output(), subject, {}, {}, nak);
       continue;
     }

@@ -50,7 +50,7 @@ struct BufferedSocket::Impl {
 
 BufferedSocket::BufferedSocket(std::function<bool()> interrupted) : impl_(std::make_unique<Impl>()) {
   impl_->interrupted = std::move(interrupted);
-  input_ = {impl_->read_buffer.data(), 0};
+  input_ = std::string_view(impl_->read_buffer.data(), impl_->read_buffer.size()).substr(0, 0);
 }
 
 BufferedSocket::~BufferedSocket() {

@@ -88,10 +88,25 @@ core::awaitable<void> RecoveringConnection::run() {
   }
 }
 
+/// RabbitMQ 3.10 may answer INTERNAL_ERROR when several connections create the same quorum queue at once, so the others wait for the first.
+core::awaitable<bool> RecoveringConnection::claim_first_declaration() {
+  for (const auto until = Clock::now() + shared_.options.handshake_timeout; !stopping_ && Clock::now() < until;) {
+    auto state = Shared::Declaration::due;
+    if (shared_.first_declaration.compare_exchange_strong(state, Shared::Declaration::running)) co_return true;
+    if (state == Shared::Declaration::done) break;
+    timer_.expires_after(std::chrono::milliseconds(2));
+    boost::system::error_code ignored;
+    co_await timer_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
+  }
+  co_return false;
+}
+
 core::awaitable<Result<void>> RecoveringConnection::set_up(Connection& connection) {
   auto opened = co_await connection.open();
   if (!opened) co_return opened.error();
+  const bool is_first = co_await claim_first_declaration();
   auto declared = co_await shared_.topology.declare(connection, kTopologyChannel, fatal_);
+  if (is_first) shared_.first_declaration = declared ? Shared::Declaration::done : Shared::Declaration::due;
   if (!declared) co_return declared.error();
   problems_ = std::move(declared).value();
   declared_at_ = Clock::now();

@@ -2,6 +2,7 @@
 // Private to this folder's sources.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 #include <random>
 #include <set>
@@ -40,6 +41,8 @@ struct Shared {
   runtime::LogSink& log;
   EventCounter& events;
   Health& health;
+  enum class Declaration { due, running, done };
+  std::atomic<Declaration>& first_declaration;
   mutable std::set<Connection*> visits{};  ///< for a look at the queues from outside; on the executor of those who look
 
   void end_visits() const;
@@ -79,6 +82,7 @@ class RecoveringConnection {
  private:
   core::awaitable<void> run();
   core::awaitable<core::Result<void>> set_up(Connection& connection);
+  core::awaitable<bool> claim_first_declaration();
   core::awaitable<void> keep(Connection& connection);
   core::awaitable<void> try_fatal();
   core::awaitable<void> pause(unsigned failures);

@@ -29,7 +29,7 @@ struct AmqpTransport::Impl {
     if (auto parsed = parse_url(options.url)) own = std::make_unique<Shared>(make_shared(parsed.value()));
   }
 
-  Shared make_shared(const Endpoint& endpoint) { return Shared{options, endpoint, Topology(options), process.log, events, health}; }
+  Shared make_shared(const Endpoint& endpoint) { return Shared{options, endpoint, Topology(options), process.log, events, health, first_declaration}; }
   bool is_consumed_elsewhere(const WorkQueue& work) const {
     auto& others = options.consumed_elsewhere;
     return std::find(others.begin(), others.end(), work.action) != others.end();
@@ -139,6 +139,7 @@ struct AmqpTransport::Impl {
   const Process process;
   EventCounter events;
   Health health;
+  std::atomic<Shared::Declaration> first_declaration{Shared::Declaration::due};
   std::unique_ptr<Shared> own;  ///< of options.url
   std::atomic<unsigned> made{0};
   std::mutex mutex;

@@ -39,6 +39,7 @@ core::awaitable<Result<DeadLetterPage>> JoinedDeadLetters::list(unsigned limit, 
       continue;
     }
     if (!part) co_return part.error();
+    if (page.missing.empty()) page.missing = part.value().missing;
     for (auto& letter : part.value().letters) page.letters.push_back(std::move(letter));
     if (!part.value().next.empty()) {
       page.next = std::to_string(place) + "/" + part.value().next;

@@ -7,6 +7,7 @@
 
 #include "core/action.hpp"
 #include "core/hops.hpp"
+#include "core/progress.hpp"
 #include "stores/journal/key_index.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
@@ -17,6 +18,8 @@ using core::Result;
 namespace {
 
 constexpr std::size_t kImportStepBytes = 1 << 20;
+/// A cursor keeps the failed attempts of a bounded number of records. Later ones start again at none.
+constexpr std::size_t kMaxRecordsWithFailures = 4096, kMaxBytesWithFailures = 32 << 20;
 
 /// Imports what the queue has under one label.
 class QueueImport {
@@ -33,7 +36,7 @@ class QueueImport {
                            "FROM queue_dead m LEFT JOIN queue_ids USING(seq) WHERE m.action = ? ORDER BY seq";
     constexpr auto kWaiting =
         "SELECT m.id, payload, accepted_at, traceparent, caller, id_from_caller, m.hops, digest, expires_at, "
-        "iif(m.attempts + deliveries = 0 AND due_at > ?2 AND due_at < ?3, due_at, 0), 0, '' "
+        "iif(m.attempts + deliveries = 0 AND due_at > ?2 AND due_at < ?3, due_at, 0), m.attempts, reason, untaken "
         "FROM queue_messages m LEFT JOIN queue_ids USING(seq) WHERE m.action = ?1 ORDER BY seq";
     FLEXI_TRY(import_messages(query(c_, kDead, label_), core::HeldRow::State::dead));
     FLEXI_TRY(import_messages(query(c_, kWaiting, label_, now_, std::numeric_limits<std::int64_t>::max()), core::HeldRow::State::delayed));
@@ -60,6 +63,7 @@ class QueueImport {
 
     for (const auto& row : stored.cursors)
       if (row.flow == flow_.id && row.identity.label == label_) cursor_ = row.id;
+    if (cursor_ == 0) progress_.emplace();
     if (cursor_ == 0) transaction_.cursors.push_back({cursor_ = ++last_id, flow_.id, {.display = label_.substr(at + 1), .label = label_}, true});
     return core::ok();
   }
@@ -95,6 +99,10 @@ class QueueImport {
       counts.accepted += 1;
       if (row.integer(9) == 0) {
         batch_.add_encoded(encoded);
+        if (progress_ && progress_->pending.size() < kMaxRecordsWithFailures && (pending_bytes_ += encoded.size()) < kMaxBytesWithFailures) {
+          progress_->pending.push_back({key.offset, {.attempts = row.integer(10), .counted = row.integer(10) - row.integer(12), .reason = row.text(11)}});
+          progress_->next = key.offset + 1;
+        }
         transaction_.keys.emplace_back(std::move(key)).targets = {cursor_};
       } else {
         (state == core::HeldRow::State::dead ? counts.dead : counts.delayed) += 1;
@@ -116,6 +124,7 @@ class QueueImport {
       auto& change = transaction_.change(cursor_);
       change.added.pending = std::ssize(*batch), change.added.pending_bytes = bytes;
       change.end = flow_.end += batch->size();
+      if (progress_) change.progress = progress_->encode();
       flow_.bytes += bytes;
     }
     for (auto& key : std::exchange(held_keys_, {})) transaction_.keys.emplace_back(std::move(key)).offset = flow_.end++;
@@ -130,6 +139,8 @@ class QueueImport {
   core::FlowRow flow_;
   core::RowId cursor_ = 0;
   core::Transaction transaction_;
+  std::optional<core::Progress> progress_;  ///< of a new cursor
+  std::size_t pending_bytes_ = 0;
   core::Batch batch_;
   std::vector<core::KeyRow> held_keys_;
 };
