@@ -35,7 +35,8 @@ class Http(System):
 
     def read(self, name):
         file = self.folder / "received.jsonl"
-        lines = [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
+        complete = file.read_text().split("\n")[:-1] if file.exists() else []  # the receiver may be writing the last line
+        lines = [json.loads(line) for line in complete]
         return [Message(base64.b64decode(line["body"])) for line in lines if line["path"] == f"/{name}"]
 
 

@@ -44,6 +44,8 @@ PR_SET_PDEATHSIG = 1
 
 # The server itself evaluates what tests ask of it: an Erlang of its own for each question takes a third of a second. The socket is in the server's
 # folder, which is nobody else's.
+# RabbitMQ 3.10 restarts the dead-letter worker of a queue that was deleted while the worker started, until their supervisor gives up. From then on
+# every queue of ours crashes, in all virtual hosts. Tests delete queues all the time, so these workers are made temporary.
 EVALUATOR = "evaluator.sock"
 SERVE_EVALUATOR = """
 Evaluate = fun(Text) ->
@@ -60,6 +62,11 @@ Answer = fun(Socket) ->
   gen_tcp:send(Socket, unicode:characters_to_binary(Evaluate(unicode:characters_to_list(Text)))),
   gen_tcp:close(Socket)
 end,
+catch sys:replace_state(rabbit_fifo_dlx_sup, fun(State) ->
+  {Ids, Specs} = element(4, State),
+  Temporary = fun(_, Spec) -> list_to_tuple([case Field of permanent -> temporary; _ -> Field end || Field <- tuple_to_list(Spec)]) end,
+  setelement(4, State, {Ids, maps:map(Temporary, Specs)})
+end),
 file:delete("SOCKET"),
 spawn(fun() ->
   {ok, Listener} = gen_tcp:listen(0, [{ifaddr, {local, "SOCKET"}}, binary, {active, false}, {backlog, 100}]),

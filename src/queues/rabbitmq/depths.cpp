@@ -64,6 +64,11 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
     if (!work.dead.empty()) all.push_back({work.dead, work.action, QueueDepth::Role::dead});
   }
   // A quorum queue without a leader says that it is empty. Who asks it for a message is told the truth, and loses his connection for it.
+  // A destination's queue is never asked: a message that arrives after the count would be held here while the listener takes later ones.
+  const auto keeps_order = [this](const QueueDepth& depth) {
+    const auto* work = shared_.topology.of_action(depth.action);
+    return work && work->order != Order::none && depth.role == QueueDepth::Role::work;
+  };
   std::vector<QueueDepth*> silent;
   for (bool counted = false; !counted || !silent.empty();) {
     Visit visit(executor_, shared_, context);
@@ -72,7 +77,7 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
     if (asked && !counted) {
       asked = co_await count_all(visit.connection, all);
       for (auto& depth : all)
-        if (depth.exists && depth.messages == 0 && depth.consumers == 0 && core::may_wait(depth.action)) silent.push_back(&depth);
+        if (depth.exists && depth.messages == 0 && depth.consumers == 0 && core::may_wait(depth.action) && !keeps_order(depth)) silent.push_back(&depth);
     }
     Proof proof(executor_);
     const auto answered = asked && !silent.empty() ? co_await proof.ask(visit.connection, silent) : 0;
