@@ -59,8 +59,9 @@ deb: build ## pack what is built as a Debian package (docs/packages.md)
 matrix: deps-test quick ## write docs/matrix.md: every action by every way, as a test sees it
 	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system/test_matrix.py -q -p no:cacheprovider
 
-settings: quick ## write docs/settings.md: every setting, as the program describes it
+settings: quick ## write docs/settings.md and docs/connectors/options.md, as the program describes them
 	@$(QUICK)/flexiconnect print-config --page > docs/settings.md
+	@$(QUICK)/flexiconnect connectors --page > docs/connectors/options.md
 
 check: deps-test ## the tests under address, undefined-behaviour and thread sanitizer, then each fuzz target for FUZZ_SECONDS
 	@tools/check $(FUZZ_SECONDS)

@@ -5,12 +5,14 @@ flexi_libraries_of(parts connectors transports queues stores mailers services)
 flexi_library(flexi_apps
   SOURCES server/actions.cpp server/alerting.cpp server/all_transports.cpp config/as_meant.cpp backup/backup.cpp server/custom_actions.cpp server/data_directory.cpp server/delayed_messages.cpp server/deliveries.cpp server/events_source.cpp server/example_user.cpp server/letter_rules.cpp server/messages.cpp server/queueing.cpp config/reload.cpp server/replicas.cpp server/serve.cpp server/service_view.cpp server/services.cpp config/settings.cpp config/settings_page.cpp server/storage.cpp server/system_view.cpp server/try_endpoints.cpp server/ways.cpp
           backup/journal_restore.cpp flows/endpoint_names.cpp flows/endpoint_settings.cpp flows/endpoints.cpp flows/flow_service.cpp flows/flow_status.cpp
-          flows/copy.cpp flows/copy_folder.cpp flows/flow_specs.cpp flows/flows.cpp flows/handler_target.cpp flows/queue_destination.cpp
+          flows/flow_specs.cpp flows/flows.cpp flows/handler_target.cpp flows/queue_destination.cpp
           cli/add_copies.cpp cli/add_dead_letters.cpp cli/add_flows.cpp cli/add_requests.cpp cli/add_settings.cpp cli/add_transfers.cpp cli/add_users.cpp cli/bench.cpp cli/command_line.cpp cli/commands.cpp cli/completion.cpp cli/data_commands.cpp cli/dead_letters.cpp cli/exchange.cpp cli/http_call.cpp cli/local_commands.cpp cli/payload.cpp cli/receipts.cpp cli/remote_users.cpp cli/secret.cpp cli/send.cpp cli/server_commands.cpp cli/status.cpp cli/tail.cpp
   LINKS flexi_pipeline flexi_sqlite flexi_policies ${parts}
   PRIVATE_LINKS CLI11::CLI11 Boost::json simdjson::simdjson)
 target_compile_definitions(flexi_apps PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 
+target_sources(flexi_apps PRIVATE cli/add_connectors.cpp cli/copy_report.cpp
+  copy/copy.cpp copy/copy_addresses.cpp copy/copy_folder.cpp copy/copy_record.cpp copy/copy_run.cpp copy/copy_state.cpp copy/failed_messages.cpp copy/saved_copies.cpp)
 # Moving users and log entries from one store to another.
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 target_sources(flexi_apps PRIVATE cli/progress.cpp cli/transfer_commands.cpp

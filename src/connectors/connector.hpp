@@ -20,6 +20,14 @@ struct Connector {
   core::Result<std::unique_ptr<core::Destination>> (*destination)(const drivers::Endpoint& to) = nullptr;
   /// A warning about a valid address, such as "may lose …". Null or empty: there is none.
   std::string (*warning)(const drivers::Endpoint& endpoint) = nullptr;
+
+  /// Where a source's position is kept, which decides whether `copy --restart` can reset it.
+  enum class Position { checkpoint, reader_group, none };
+  Position position = Position::none;
+  bool can_peek = false;  ///< its source honours Endpoint::peek, or changes nothing anyway
+
+  // For `flexiconnect connectors` and the reference, beside the options that the factories describe.
+  std::string_view summary{}, example{}, guarantees{};
 };
 
 }  // namespace flexi::connectors

@@ -24,6 +24,10 @@ enum EntryFlag : unsigned {
   caller_chose_id = 128,
   value_is_payload = 256,
   has_key_scope = 512,
+  has_line = 1024,
+  has_file = 2048,
+  has_defect = 4096,
+  value_is_csv_row = 8192,
 };
 
 constexpr auto kDigitPairs = [] {
@@ -70,6 +74,10 @@ void Entry::encode(std::string& out) const {
   if (id_from_caller) flags |= caller_chose_id;
   if (is_payload) flags |= value_is_payload;
   if (!key_scope.empty()) flags |= has_key_scope;
+  if (location.line != 0) flags |= has_line;
+  if (!location.file.empty()) flags |= has_file;
+  if (!defect.empty()) flags |= has_defect;
+  if (is_csv_row) flags |= value_is_csv_row;
 
   append_varint(out, flags);
   if (flags & has_text_id) append_sized(out, text_id);
@@ -80,6 +88,9 @@ void Entry::encode(std::string& out) const {
   if (flags & has_headers) append_sized(out, record.headers.encoded);
   if (flags & has_event_time) append_time(out, record.event_time);
   if (flags & has_key_scope) append_sized(out, key_scope);
+  if (flags & has_line) append_varint(out, location.line);
+  if (flags & has_file) append_sized(out, location.file);
+  if (flags & has_defect) append_sized(out, defect);
   if (!(flags & has_context)) return;
   for (const auto time : {accepted_at, expires_at}) append_time(out, time);
   for (const auto text : {traceparent, caller, hops}) append_sized(out, text);
@@ -90,6 +101,7 @@ Entry Entry::decode(ByteReader& reader) {
   const auto flags = reader.varint();
   entry.id_from_caller = flags & caller_chose_id;
   entry.is_payload = flags & value_is_payload;
+  entry.is_csv_row = flags & value_is_csv_row;
   if (flags & has_text_id) entry.text_id = reader.sized();
   else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty()) std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
   if (flags & has_value) entry.record.value = reader.sized();
@@ -98,6 +110,9 @@ Entry Entry::decode(ByteReader& reader) {
   if (flags & has_headers) entry.record.headers.encoded = reader.sized();
   if (flags & has_event_time) entry.record.event_time = read_time(reader);
   if (flags & has_key_scope) entry.key_scope = reader.sized();
+  if (flags & has_line) entry.location.line = reader.varint();
+  if (flags & has_file) entry.location.file = reader.sized();
+  if (flags & has_defect) entry.defect = reader.sized();
   if (!(flags & has_context)) return entry;
   for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
   for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();

@@ -8,6 +8,8 @@
 //   value, key, content type, headers      strings, each optional
 //   event time                             microseconds since 1970, optional
 //   key scope                              a string, optional
+//   line                                   an integer, optional
+//   file, defect                           strings, each optional
 //   accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
@@ -43,6 +45,10 @@ struct Entry {
   bool id_from_caller = false;
   std::string_view key_scope{};  ///< the action in which the caller's key is unique; empty: that of its flow
   bool is_payload = false;  ///< the value is a caller's JSON as it was sent, possibly a `$message` envelope
+
+  Location location{};
+  bool is_csv_row = false;
+  std::string_view defect{};  ///< Origin::defect
 
   Timestamp accepted_at{};  ///< zero: when its batch was appended, and the following fields are empty
   Timestamp expires_at{};   ///< the deadline of a caller that waits for `stored`

@@ -25,6 +25,7 @@ struct Outgoing {
   /// Set for callers' messages, `id=`, replays, migrated records, and whenever there is no writer.
   bool by_id = false;
   bool id_from_caller = false;
+  bool is_csv_row = false;        ///< the strings in its JSON object are untyped cells, which may be NULL, numbers or JSON
   Timestamp accepted_at{};        ///< the same in every attempt
   std::string_view message_id{};  ///< `id` without the action prefix
   std::string_view hops{};        ///< CallContext::hops
@@ -73,6 +74,9 @@ class Destination {
   virtual Result<void> deliver(const Delivery& delivery) = 0;
   /// The largest batch. For a destination that cannot recognise duplicates, this bounds the repeats after a crash.
   virtual std::size_t max_batch_records() const { return 16'384; }
+
+  /// How many cells it has escaped so that spreadsheets do not run them as formulas. Any thread.
+  virtual std::uint64_t escaped_cells() const { return 0; }
 
   /// As Source::probe().
   virtual Result<std::string> probe() { return unimplemented("is not tried"); }

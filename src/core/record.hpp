@@ -57,6 +57,12 @@ struct Headers {
   friend bool operator==(const Headers&, const Headers&) = default;
 };
 
+/// Where in a file a record was read, for error messages.
+struct Location {
+  std::string_view file{};  ///< empty: the source reads only one
+  std::uint64_t line = 0;   ///< 0: there is no location
+};
+
 /// One message of a flow. It owns nothing: all fields view a batch or a connector's buffer.
 struct Record {
   std::optional<std::string_view> value{};  ///< null: a tombstone

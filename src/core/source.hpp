@@ -23,6 +23,10 @@ struct Origin {
   std::string_view dedup_key{};
   /// The record without the fields that differ between deliveries, such as a delivery count. Null: the record itself.
   const Record* stable_form = nullptr;
+  Location location{};
+  bool is_csv_row = false;  ///< Outgoing::is_csv_row
+  /// Why the input at this place is not a valid record. The value is then the input as it was found, and becomes a dead letter.
+  std::string_view defect{};
 };
 
 /// Receives a source's records in batches, and commits them in order.
@@ -35,7 +39,8 @@ class Intake {
   virtual ~Intake() = default;
 
   /// Copies a record into the open batch. Takes no lock and never blocks.
-  /// @return false: the record was added and the batch is full, so call push() as soon as a checkpoint is possible
+  /// @return false: the record was added and the batch is full, so call push() as soon as a checkpoint is possible. If the intake is then
+  ///         stopping, it may have reached a limit: add no more records, and leave them unacknowledged
   virtual bool add(const Record& record, const Origin& origin) = 0;
   /// Hands over the open batch, which may be empty, to be committed together with `checkpoint` (empty: unchanged). Does not wait for the
   /// commit, but blocks while capacity() is 0. Call it whenever no more input is ready; small batches are merged.
@@ -62,6 +67,14 @@ class Intake {
   virtual void report_connected() = 0;
   /// Reports records that the server removed before they were read. @param count 0: unknown
   virtual void report_lost(std::uint64_t count, std::string_view reason) = 0;
+  /// Reports that everything available has been added. An intake that only drains the source is stopping afterwards.
+  virtual void report_caught_up() {}
+  /// Whether report_caught_up() matters, for sources that must ask their server to find out.
+  virtual bool is_draining() const { return false; }
+  /// How much of a finite input has been read, in any unit.
+  virtual void report_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
+  /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
+  virtual void report_notice(std::string_view /*text*/) {}
 };
 
 /// A system that records are read from. It knows its protocol and has no retry loop.

@@ -46,7 +46,7 @@ Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate
     }
     auto entry = core::Entry::decode(row.entry);
     std::optional<std::uint64_t> digest;
-    if (payload) entry.record = {.value = *payload}, entry.is_payload = true, digest = payload_digest(core::Json{*payload, true});
+    if (payload) entry.record = {.value = *payload}, entry.defect = {}, entry.is_payload = true, digest = payload_digest(core::Json{*payload, true});
     FLEXI_TRY(appender.add_again(entry, row.cursor, digest));
   }
   appender.finish();

@@ -13,6 +13,18 @@ core::Json payload_of(const core::Entry& entry) {
   return entry.is_payload ? core::Json{std::string(entry.record.value_bytes())} : drivers::wire::payload_of(entry.record);
 }
 
+core::Error located(core::Error error, const core::Entry& entry) {
+  if (entry.location.line == 0) return error;
+  auto file = entry.location.file;
+  if (constexpr std::string_view kHop = "from:"; file.empty() && entry.hops.starts_with(kHop)) {
+    file = entry.hops.substr(kHop.size(), entry.hops.find('@') - kHop.size());
+    for (const std::string_view prefix : {"file:", "//"})
+      if (file.starts_with(prefix)) file.remove_prefix(prefix.size());
+  }
+  error.message = std::string(file == "-" ? "stdin" : file) + ":" + std::to_string(entry.location.line) + ": " + error.message;
+  return error;
+}
+
 void OutgoingBatch::reset(std::string_view action, const DestinationSpec& destination, std::size_t capacity) {
   action_ = action;
   destination_ = &destination;
@@ -23,6 +35,7 @@ void OutgoingBatch::reset(std::string_view action, const DestinationSpec& destin
 }
 
 Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::Offset offset) {
+  if (!entry.defect.empty()) return core::invalid_argument(std::string(entry.defect));
   auto id = entry.text_id;
   if (id.empty()) {
     char* digits = position_ids_.data() + records_.size() * core::PositionId::kDigits;
@@ -51,6 +64,7 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
                       .offset = offset,
                       .by_id = !entry.text_id.empty(),
                       .id_from_caller = entry.id_from_caller,
+                      .is_csv_row = entry.is_csv_row,
                       .accepted_at = entry.accepted_at,
                       .message_id = id,
                       .hops = entry.hops});

@@ -14,6 +14,8 @@ namespace flexi::pipeline {
 
 /// The entry as the payload of a request or a dead letter.
 core::Json payload_of(const core::Entry& entry);
+/// Prefixes the message with the entry's file and line, if it has them: "orders.csv:17: ".
+core::Error located(core::Error error, const core::Entry& entry);
 
 /// Turns entries into the records of one Delivery, and owns what these view besides the entries' own bytes.
 class OutgoingBatch {

@@ -170,7 +170,8 @@ class Reconciler {
                         .first_action = owner,
                         .first_display = identity.plain_display,
                         .id_seed = owner + "\n" + identity.address,
-                        .reader = spec.reader(owner)};
+                        .reader = spec.reader(owner),
+                        .checkpoint = spec.first_checkpoint};
     for (const auto& name : {action.action, action.renamed_from}) {
       if (chosen || taken || name.empty() || row.digest_ids_left > 0) break;
       FLEXI_TRY(const auto former, journal_.find_former_source(name, identity.plain_display));

@@ -55,6 +55,7 @@ std::vector<core::Offset> Sender::select_requests(std::size_t limit, Timestamp& 
 void Sender::send_request(Item& item) {
   const auto entry = item.entry();
   if (withhold(item, entry)) return;
+  if (!entry.defect.empty()) return fail(item, core::invalid_argument(std::string(entry.defect)), Fault::record);
   auto id = core::MessageId::parse(entry.id());
   if (!id) return fail(item, id.error(), Fault::record);
   core::Request request{.id = std::move(id).value(),

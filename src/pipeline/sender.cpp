@@ -163,8 +163,8 @@ void Sender::fail(Item& item, core::Error error, Fault fault) {
   auto& failures = item.edit_failures();
   failures.attempts += 1;
   failures.counted += fault != Fault::destination;
-  failures.reason = reason_of(error);
   const auto entry = item.entry();
+  failures.reason = reason_of(fault == Fault::destination ? error : located(error, entry));
   const bool exhausted = fault == Fault::maybe_record && retry_.max_attempts > 0 && failures.counted >= retry_.max_attempts;
   // A caller that waits for `stored` gets one attempt and decides about the next.
   if (const bool abandoned = abandon(item, entry, Timestamp::max()); abandoned || exhausted || fault == Fault::record) {

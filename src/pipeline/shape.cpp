@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/shape.hpp"
 
+#include <atomic>
+#include <regex>
+
 #include "drivers/sqlite/expression.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/json.hpp"
@@ -12,23 +15,70 @@ using drivers::sqlite::Expression;
 
 struct Shape::Impl {
   std::unique_ptr<Expression> when, shape;  ///< null: there is none
+  bool quotes_on_purpose = false;
+  std::unique_ptr<Expression> text_operand;  ///< see find_text_operand()
+  Warn warn;
+  std::atomic<std::uint64_t> evaluations = 0;
+  std::atomic<bool> warned = false;
+
+  void check_operands(std::span<const std::string_view> values) {
+    constexpr std::uint64_t kAlwaysChecked = 16, kSampleInterval = 1024;
+    if (const auto count = evaluations.fetch_add(1, std::memory_order_relaxed); warned || (count >= kAlwaysChecked && count % kSampleInterval != 0)) return;
+    const auto operand = text_operand->evaluate(values);
+    if (!operand || !operand.value() || warned.exchange(true)) return;
+    warn("when compares text with a number: " + *operand.value() + " is text, which is greater than any number. Write CAST(" + *operand.value() +
+         " AS REAL), or add ?types=COLUMN:number to a CSV source");
+  }
 };
+
+namespace {
+
+/// An expression that names the first JSON field that `when` compares with a number although its value is text. Empty: it compares none.
+std::string find_text_operand(const std::string& when) {
+  const std::string field = R"re(((?:payload(?:\s*->\s*'[^']*')*\s*->>\s*'[^']*')|json_extract\s*\(\s*payload\s*,\s*'[^']*'\s*\)))re";
+  const std::string compares = R"re(\s*(?:[<>]=?|[=!]=|=|<>)\s*)re";
+  const std::regex pattern(field + R"re(\s*\)*(?:)re" + compares + R"re(|\s+(?:not\s+)?(?:between\s+|in\s*\(\s*))[-+.]*\d|\d)re" + compares + field,
+                           std::regex::icase);
+  std::string cases;
+  for (std::sregex_iterator match(when.begin(), when.end(), pattern), end; match != end; ++match) {
+    const auto operand = (*match)[(*match)[1].matched ? 1 : 2].str();
+    cases += " WHEN typeof(" + operand + ") = 'text' THEN '" + std::regex_replace(operand, std::regex("'"), "''") + "'";
+  }
+  return cases.empty() ? "" : "CASE" + cases + " END";
+}
+
+bool is_quoted(std::string_view json, std::string_view text) {
+  if (!json.starts_with('"') || json.size() < text.size() + 2) return false;
+  std::string quoted;
+  runtime::append_json_string(quoted, text);
+  return json == quoted;
+}
+
+}  // namespace
 
 Shape::Shape(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Shape::~Shape() = default;
 
-Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape) {
+Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape, Warn warn) {
   const std::vector<std::string> columns{"payload", "key", "type", "headers", "id", "action"};
   auto impl = std::make_unique<Impl>();
   const auto compile = [&columns](std::unique_ptr<Expression>& into, const char* name, const std::string& text, const char* around) -> Result<void> {
     if (text.empty()) return core::ok();
     auto compiled = Expression::compile(text, columns, around);
-    if (!compiled) return core::invalid_argument(std::string(name) + " " + compiled.error().message);
+    if (!compiled) {
+      const auto& message = compiled.error().message;
+      const bool lacks_column = message.find("no such column: ") != message.npos;
+      return core::invalid_argument(std::string(name) + " " + message +
+                                    (lacks_column ? " (a field is written payload ->> '$." + message.substr(message.rfind(": ") + 2) + "')" : ""));
+    }
     into = std::move(compiled).value();
     return core::ok();
   };
   FLEXI_TRY(compile(impl->when, "when", when, "% IS TRUE"));
   FLEXI_TRY(compile(impl->shape, "shape", shape, "json_quote(%)"));
+  impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
+  impl->warn = std::move(warn);
+  if (impl->warn && !when.empty()) (void)compile(impl->text_operand, "when", find_text_operand(when), "%");  // the match may have been inside a string
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));
 }
 
@@ -44,12 +94,14 @@ Result<Shape::Evaluation> Shape::evaluate(const core::Record& record, std::strin
     if (!value) return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + value.error().message);
     return value;
   };
+  if (impl_->text_operand) impl_->check_operands(values);
   if (impl_->when) {
     FLEXI_TRY(auto wanted, value_of(*impl_->when, "when"));
     if (wanted != "1") return Evaluation{.wanted = false};
   }
   if (!impl_->shape || !record.value) return Evaluation{};  // a tombstone stays one
   FLEXI_TRY(auto made, value_of(*impl_->shape, "shape"));
+  if (made && !impl_->quotes_on_purpose && is_quoted(*made, *record.value)) return Evaluation{};  // the expression yields the payload itself
   return Evaluation{.value = std::move(made).value_or("null")};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,8 +16,10 @@ namespace flexi::pipeline {
 /// expressions over payload, key, type, headers, id and action; empty: all, as they are.
 class Shape {
  public:
+  using Warn = std::function<void(const std::string&)>;
+  /// @param warn called once, on any thread, if `when` turns out to compare text with a number
   /// @return invalid_argument that names the expression
-  static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape);
+  static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape, Warn warn = {});
   ~Shape();
 
   struct Evaluation {

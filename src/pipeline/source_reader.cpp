@@ -73,6 +73,7 @@ Timestamp SourceReader::step() {
                           {"again_in_seconds", delay.count() / 1000}});
   status_.state = SourceStatus::State::failing;
   status_.reason = error.message;
+  status_.is_input_wrong = error.kind == core::ErrorKind::invalid_argument || error.kind == core::ErrorKind::not_found;
   return retry_at_ = environment_.scheduler.now() + delay;
 }
 
@@ -98,6 +99,8 @@ Result<void> SourceReader::run() try {
   }
   if (filter_) filter_->begin_run();
   committed_ = 0;
+  complete_ = false;
+  if (records_until_limit() == 0) return core::ok();
   begin_batch();
   return source_->run(*this);
 } catch (const std::exception& exception) {
@@ -112,8 +115,10 @@ void SourceReader::begin_batch() {
   batch_limit_ = 0;
 }
 
+std::size_t SourceReader::records_until_limit() const { return spec_.limit == 0 ? kMaxBatchRecords : spec_.limit - std::min(spec_.limit, pushed_); }
+
 std::string SourceReader::text_id_of(const core::Record& record, const core::Origin& origin) const {
-  if (!spec_.id_field.empty())
+  if (!spec_.id_field.empty() && origin.defect.empty())
     if (const auto text = id_field_text(record, spec_.id_field); !text.empty()) return digest_id({flow_row_.first_action, text});
   if (origin.dedup_key.empty() || !(origin.partition.empty() || needs_dedup_keys())) return {};
   return origin_digest_id(row_.first_action, row_.first_display, origin, origin.stable_form ? *origin.stable_form : record);
@@ -123,7 +128,7 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   if (batch_limit_ == 0) batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
   const bool has_position = !origin.partition.empty();
   if (has_position && origin.partition != partition_) partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
-  core::Entry entry{.record = record};
+  core::Entry entry{.record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
   entry.position_id = has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
                                    : position_id(next_unnumbered_++, 0, record);
 
@@ -139,7 +144,8 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
     open_.has_text_ids = true;
     batch_->add(entry);
   }
-  return batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < kMaxBatchBytes;
+  complete_ |= spec_.limit != 0 && batch_->size() >= records_until_limit();
+  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < kMaxBatchBytes;
 }
 
 void SourceReader::wait_for_room() {
@@ -158,12 +164,14 @@ void SourceReader::wait_for_room() {
 
 bool SourceReader::push(std::string_view checkpoint) {
   if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
+  if (records_until_limit() == 0) return false;
   wait_for_room();
   // The first batch after a stop request is still taken, because a pipe cannot be read again.
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
 
   if (!checkpoint.empty()) row_.checkpoint = checkpoint;
   row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*batch_), 0);
+  pushed_ += batch_->size();
   open_.source = row_;
   if (filter_) open_.seen = filter_->take_changes();
   open_.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
@@ -191,7 +199,7 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
 std::size_t SourceReader::capacity() const {
   if (uncommitted_bytes_ >= kMaxUncommittedBytes || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
   const auto quota = flow_.quota();
-  return quota.full ? 0 : std::min<std::size_t>(environment_.limits.max_messages - quota.messages, kMaxBatchRecords);
+  return quota.full ? 0 : std::min({static_cast<std::size_t>(environment_.limits.max_messages - quota.messages), kMaxBatchRecords, records_until_limit()});
 }
 
 bool SourceReader::wait_for_commits(milliseconds timeout, const std::function<bool()>& ready) {
@@ -213,7 +221,7 @@ std::string SourceReader::checkpoint() const {
 }
 
 bool SourceReader::sleep(milliseconds time) {
-  return !flow_.wait(time, [this] { return stopping_.load(); });
+  return !flow_.wait(time, [this] { return stopping(); });
 }
 
 void SourceReader::report_connected() {
@@ -222,6 +230,16 @@ void SourceReader::report_connected() {
   if (!status_.reason.empty()) environment_.log.info("a source can be read again", {{"source", status_.source}, {"action", status_.action}});
   status_.state = SourceStatus::State::reading;
   status_.reason.clear();
+}
+
+void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
+  std::lock_guard lock(mutex_);
+  status_.done = done, status_.total = total;
+}
+
+void SourceReader::report_notice(std::string_view text) {
+  if (spec_.notice) spec_.notice(text);
+  else environment_.log.info("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
 }
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {

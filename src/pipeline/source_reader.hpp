@@ -37,14 +37,19 @@ class SourceReader final : private core::Intake {
   std::string checkpoint() const override;
   bool needs_dedup_keys() const override { return write_through_ || row_.digest_ids_left > 0; }
   bool sleep(std::chrono::milliseconds time) override;
-  bool stopping() const override { return stopping_; }
+  bool stopping() const override { return stopping_ || complete_; }
   void report_connected() override;
   void report_lost(std::uint64_t count, std::string_view reason) override;
+  void report_caught_up() override { complete_ |= spec_.drain; }
+  bool is_draining() const override { return spec_.drain; }
+  void report_progress(std::uint64_t done, std::uint64_t total) override;
+  void report_notice(std::string_view text) override;
 
   core::Timestamp step();
   core::Result<void> load();
   core::Result<void> run();
   void begin_batch();
+  std::size_t records_until_limit() const;
   void wait_for_room();
   /// Empty: the record keeps its position id.
   std::string text_id_of(const core::Record& record, const core::Origin& origin) const;
@@ -72,6 +77,8 @@ class SourceReader final : private core::Intake {
   std::uint64_t next_unnumbered_;  ///< records without positions are numbered from a random start
   std::int64_t failures_ = 0;
   core::Timestamp retry_at_{};
+  std::uint64_t pushed_ = 0;  ///< records towards SourceSpec::limit
+  bool complete_ = false;     ///< it has been drained, or has reached its limit
   bool ended_ = false, pushed_while_stopping_ = false;
 
   std::atomic<bool> stopping_ = false;

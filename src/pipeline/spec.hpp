@@ -52,6 +52,10 @@ struct SourceSpec {
   /// The name by which the server knows a new source of this action (a consumer group). A source that has state keeps the name that it started with.
   std::function<std::string(const std::string& action)> reader{};
   std::function<core::Result<std::unique_ptr<core::Source>>(const std::string& reader)> open{};
+  std::string first_checkpoint{};  ///< where it starts if it has no state
+  bool drain = false;       ///< it ends once it has caught up
+  std::uint64_t limit = 0;  ///< it ends after this many records; 0: no limit
+  std::function<void(std::string_view)> notice{};  ///< receives Intake::report_notice(); null: the log does
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

@@ -17,6 +17,8 @@ struct SourceStatus {
   std::uint64_t committed = 0, duplicates = 0;  ///< records since the process started; `committed` includes the duplicates
   std::string last_loss{};                    ///< the last Intake::report_lost()
   core::Timestamp last_loss_at{};
+  bool is_input_wrong = false;           ///< it is failing because its input is missing or invalid, rather than unreachable
+  std::uint64_t done = 0, total = 0;  ///< Intake::report_progress()
 };
 
 struct DestinationStatus {

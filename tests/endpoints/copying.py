@@ -2,6 +2,7 @@
 """`flexiconnect copy`, run as a user does."""
 
 import contextlib
+import json
 import signal
 import sqlite3
 import subprocess
@@ -109,3 +110,15 @@ def copy_to_each(folder, tries, password):
             else:
                 assert copy.wait(30) == 0, copy.said()
             assert password not in copy.said()
+
+
+def run_copy(folder, *arguments, stdin=b"", status=0):
+    """A copy that ends by itself, with the default data folder. Its output is bytes, and its `said` is standard error."""
+    done = subprocess.run([BINARY, "copy", *map(str, arguments)], cwd=folder, env=clean_environment({}), input=stdin, capture_output=True, timeout=90)
+    done.said = done.stderr.decode(errors="replace")
+    assert done.returncode == status, done.said
+    return done
+
+
+def json_lines(data):
+    return [json.loads(line) for line in data.splitlines()]

@@ -11,7 +11,12 @@ from program import BINARY, clean_environment
 @pytest.mark.parametrize(
     ("source", "destination", "said"),
     [
-        ("orders.jsonl", "-", '"orders.jsonl" is no address such as kafka://host:9092/topic or file:orders.jsonl'),
+        ("orders.jsonl", "-", "orders.jsonl: can't be read: No such file or directory"),
+        ("a.csv?delimeter=;", "-", "did you mean delimiter?"),
+        ("file:a?skip=1", "-", "add format=csv"),
+        ("a.csv?types=total", "-", "write COLUMN:TYPE"),
+        ("file:a", "file:./a", "is a source of the same action"),
+        ("*.csv", "all.csv", "would be read again"),
         ("gopher://host/x", "-", "no messages come from there: a source begins with "),
         ("-", "gopher://host/x", "messages can't go there: a destination begins with "),
         ("file:a?folow=yes", "-", 'has no option "folow": there are '),

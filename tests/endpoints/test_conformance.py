@@ -10,7 +10,7 @@ import time
 
 import pytest
 from running import running, system  # noqa: F401, I001  fixtures, and where the next ones are
-from copying import append_lines, copying, kill_behind_a_delivery
+from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from modes import FULL_MATRIX, in_modes, run  # noqa: F401
 from program import BINARY, clean_environment
 from system import Message
@@ -263,6 +263,29 @@ def test_order_is_kept_through_an_outage(system, run, tmp_path):
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
+def test_a_copy_peeks_limits_drains_and_restarts(system, tmp_path):
+    if not system.resumes:
+        pytest.skip("it has no position")
+    url, messages = source_of(system), numbered(300)
+
+    def read(*flags):
+        return run_copy(tmp_path, url, "-", *flags).stdout.splitlines()
+
+    system.put(system.name, messages)
+    can_read_again = system.scheme not in ("amqp", "mqtt")
+    if can_read_again:
+        assert read("--peek", "--limit", 5) == bodies(messages[:5])
+        assert read("--peek") == bodies(messages)
+    else:
+        assert "side effects" in run_copy(tmp_path, url, "-", "--peek", status=1).said
+        assert "--restart" in run_copy(tmp_path, url, "-", "--restart", status=1).said
+    assert read("--limit", 7) == bodies(messages[:7])
+    assert read("--drain") == bodies(messages[7:])
+    assert read("--drain") == []
+    if can_read_again:
+        assert read("--drain", "--restart") == bodies(messages)
+
+
 def test_a_server_that_is_away_is_named(system, tmp_path):
     if not system.has_server:
         pytest.skip("it has no server")
@@ -272,7 +295,7 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
     try:
         with copying(tmp_path, url, to) as copy:
             eventually(lambda: "127.0.0.1" in copy.said(), "it says which server", seconds=15)
-            assert copy.stop() == 0, copy.said()
+            assert copy.stop() == (0 if system.is_source else 1), copy.said()  # 1: a message is waiting
     finally:
         system.start()
 

@@ -103,7 +103,7 @@ def test_a_log_that_is_emptied_may_begin_as_before(tmp_path):
 
 
 TABLE = 'id;name;note\r\n1;Müller;"two\r\nlines"\r\n2;"Jo ""J"" Doe";\r\n'
-ROWS = ['{"id":"1","name":"Müller","note":"two\\nlines"}', '{"id":"2","name":"Jo \\"J\\" Doe","note":""}']
+ROWS = ['{"id":"1","name":"Müller","note":"two\\r\\nlines"}', '{"id":"2","name":"Jo \\"J\\" Doe","note":""}']
 
 
 @pytest.mark.parametrize(("encoding", "option"), [("utf-8", ""), ("utf-8-sig", ""), ("utf-16", ""), ("utf-16-be", ""), ("cp1252", "&charset=windows-1252")])
@@ -121,7 +121,7 @@ def test_says_that_a_table_has_another_charset(tmp_path):
 def test_a_table_comes_out_as_it_went_in(tmp_path):
     (tmp_path / "people.csv").write_bytes(TABLE.encode())
     copied(tmp_path, "file:people.csv?format=csv", "file:out.csv?format=csv")
-    assert (tmp_path / "out.csv").read_bytes() == 'id,name,note\r\n1,Müller,"two\nlines"\r\n2,"Jo ""J"" Doe",\r\n'.encode()
+    assert (tmp_path / "out.csv").read_bytes() == 'id,name,note\r\n1,Müller,"two\r\nlines"\r\n2,"Jo ""J"" Doe",\r\n'.encode()
 
 
 def test_a_table_that_grows_is_taken_up_in_its_middle(tmp_path):

@@ -117,7 +117,7 @@ def test_a_table_of_ones_own(server, tmp_path):
     ("table", "made", "said"),
     [
         ("missing", None, 'there is no such table. This would do: CREATE TABLE \\"missing\\" (id bigint GENERATED ALWAYS AS IDENTITY'),
-        ("bare", "CREATE TABLE bare (payload json)", 'This would do: ALTER TABLE \\"bare\\" ADD COLUMN \\"message_id\\" text UNIQUE'),
+        ("bare", "CREATE TABLE bare (payload json)", 'This would do: ALTER TABLE \\"bare\\" ADD COLUMN \\"our_id\\" text UNIQUE'),
         ("loose", "CREATE TABLE loose (message_id text, payload json)", 'This would do: CREATE UNIQUE INDEX ON \\"loose\\" (\\"message_id\\")'),
     ],
     ids=["table", "column", "index"],
@@ -126,7 +126,7 @@ def test_says_what_a_table_lacks_and_waits_for_it(server, table, made, said, tmp
     if made:
         server.run(made)
     (tmp_path / "in").write_text("1\n")
-    with copying(tmp_path, f"file://{tmp_path}/in", server.destination(table)) as copy:
+    with copying(tmp_path, f"file://{tmp_path}/in", server.destination(table) + ("?id=our_id" if table == "bare" else "")) as copy:
         eventually(lambda: said in copy.said(), "it says what would do")
         advice = copy.said().split("This would do: ")[1].split('","')[0].split('"}')[0].replace("\\", "")
         server.run(advice.split(" (127.0.0.1")[0])

@@ -52,15 +52,12 @@ def test_another_payload_under_a_known_id_is_a_dead_letter_that_can_be_replayed(
     server.expect_ledger(accepted=2, stored=2)
 
 
-def test_the_dead_letter_of_a_copy_is_replayed_as_its_summary_suggests(serve, tmp_path):
+def test_the_dead_letter_of_a_copy_is_replayed_as_its_summary_suggests(tmp_path):
     append(tmp_path / "in", [FIRST, CHANGED])
     done = copy(tmp_path, "file:in?id=k", "file:out")
     assert (done.returncode, "1 failed" in done.stderr) == (1, True), done.stderr
-    server = serve(FLEXI_DATA_DIR=done.stderr.split("flexiconnect --data-dir ")[1].split()[0].rstrip("`"))
-    server.expect_dead_letters(1)
-    server.cli("dlq", "replay", "--all")
-    server.terminate()
-    assert copy(tmp_path, "file:in?id=k", "file:out").returncode == 0
+    assert "--retry-failed" in done.stderr
+    assert copy(tmp_path, "file:in?id=k", "file:out", "--retry-failed").returncode == 0
     assert lines(tmp_path / "out") == [FIRST, CHANGED]
 
 
@@ -69,7 +66,7 @@ def test_an_empty_id_is_no_id(tmp_path, field):
     rows = [json.dumps(field | {"n": number // 2}) for number in range(6)]
     append(tmp_path / "in", rows)
     done = copy(tmp_path, "file:in?id=k", "file:out")
-    assert (done.returncode, done.stderr) == (0, "6 messages, 0 waiting, 0 failed\n")
+    assert (done.returncode, "6 messages, 0 waiting, 0 failed, 0 duplicates" in done.stderr) == (0, True)
     assert lines(tmp_path / "out") == rows
 
 

@@ -1,63 +1,116 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <unistd.h>
-
 #include <fstream>
 #include <iostream>
 #include <sstream>
 
 #include "apps/cli/commands.hpp"
-#include "apps/flows/copy.hpp"
+#include "apps/cli/copy_report.hpp"
+#include "apps/cli/exchange.hpp"
+#include "apps/copy/saved_copies.hpp"
 #include "drivers/wire/content.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
 
 namespace {
 
-/// "12,345 messages, 2,300 a second, 17 waiting, 2 failed".
-class CopyProgress {
- public:
-  void tell(const Copied& now) {
-    const auto time = std::chrono::steady_clock::now();
-    const std::chrono::duration<double> since = time - told_;
-    const auto rate = static_cast<std::uint64_t>(static_cast<double>(now.read - last_) / std::max(since.count(), 0.001));
-    told_ = time, last_ = now.read;
-    // A terminal has one line that changes, a log a line every so often.
-    if (terminal_) std::cerr << "\r\x1b[K" << words(now) << ", " << rate << " a second" << failure(now) << std::flush;
-    else if (time - logged_ >= std::chrono::seconds(30)) logged_ = time, std::cerr << words(now) << ", " << rate << " a second" << failure(now) << std::endl;
-  }
-  void end(const Copied& now) const { std::cerr << (terminal_ ? "\r\x1b[K" : "") << words(now) << std::endl; }
-
- private:
-  static std::string words(const Copied& now) {
-    return std::to_string(now.read) + (now.read == 1 ? " message, " : " messages, ") + std::to_string(now.waiting) + " waiting, " + std::to_string(now.failed) +
-           " failed" + (now.duplicates == 0 ? "" : ", " + std::to_string(now.duplicates) + (now.duplicates == 1 ? " duplicate" : " duplicates"));
-  }
-  static std::string failure(const Copied& now) { return now.source_failure.empty() ? "" : " (" + now.source_failure + ")"; }
-  const bool terminal_ = ::isatty(STDERR_FILENO) != 0;
-  std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now(), logged_ = told_;
-  std::uint64_t last_ = 0;
-};
-
 struct CopyOptions {
-  std::string from{};
-  std::vector<std::string> to{};
+  CopyRequest request{};
+  bool json = false;
 };
+
+struct CopiesOptions {
+  std::vector<std::string> ids{};
+  bool json = false, all = false, force = false;
+};
+
+int report_copy_error(const core::Error& error) {
+  std::cerr << "flexiconnect: " << error.message << (error.detail.empty() ? "" : " (" + error.detail + ")") << "\n";
+  return exit_refused;
+}
 
 int copy_messages(Settings settings, const CopyOptions& options) {
-  if (settings.log_level == "info") settings.log_level = "warning";  // the progress says the rest
-  CopyProgress progress;
-  auto copied = copy(settings, options.from, options.to, [&progress](const Copied& now) { progress.tell(now); });
-  if (!copied) {
-    std::cerr << "flexiconnect: " << copied.error().message << (copied.error().detail.empty() ? "" : " (" + copied.error().detail + ")") << "\n";
-    return exit_refused;
+  if (settings.log_level == "info") settings.log_level = "warning";  // the report says the rest
+  CopyReport report(options.request);
+  const auto copied = copy(settings, options.request, {std::bind_front(&CopyReport::progress, &report), std::bind_front(&CopyReport::notice, &report)});
+  return copied ? report.finish(copied.value(), options.json) : report_copy_error(copied.error());
+}
+
+int list_copies(const Settings& settings, bool as_json) {
+  const auto copies = list_saved_copies(settings.data_dir);
+  const auto number = [](std::optional<std::int64_t> count, const char* unknown) { return count ? std::to_string(*count) : unknown; };
+  runtime::JsonWriter json;
+  json.begin_array();
+  for (const auto& [id, folder, record, last_run, bytes, waiting, failed] : copies) {
+    json.begin_object().field("id", id).field("source", record.source).field("destinations", record.destinations).field("last_run", core::to_rfc3339(last_run));
+    json.key("waiting").raw(number(waiting, "null")).key("failed").raw(number(failed, "null")).field("bytes", bytes).field("folder", folder).end_object();
+    if (as_json) continue;
+    std::cout << id << "  " << core::to_rfc3339(last_run).substr(0, 16) << "Z  " << number(waiting, "?") << " waiting, " << number(failed, "?") << " failed, "
+              << bytes / 1024 << " KiB  " << printable(record.source.empty() ? "(of an earlier release)" : record.source + " → " + record.destinations) << "\n";
   }
-  progress.end(copied.value());
-  if (copied.value().failed == 0) return exit_ok;
-  std::cerr << "what failed is kept: start `flexiconnect --data-dir " << copied.value().folder
-            << "` to see it on its page; after `flexiconnect dlq replay --all`, stop that server and run this copy again\n";
-  return exit_refused;
+  if (as_json) std::cout << json.end_array().take() << "\n";
+  else if (copies.empty()) std::cout << "no saved copies in " << settings.data_dir << "\n";
+  return exit_ok;
+}
+
+int remove_copies(const Settings& settings, const CopiesOptions& options) {
+  if (options.ids.empty() && !options.all) return report_copy_error(core::invalid_argument("name the copies to remove, or add --all"));
+  const auto copies = list_saved_copies(settings.data_dir);
+  for (const auto& id : options.ids)
+    if (std::ranges::count(copies, id, &SavedCopy::id) == 0)
+      return report_copy_error(core::not_found("there is no copy " + id + " in " + settings.data_dir + ": `flexiconnect copies` lists them"));
+  int code = exit_ok;
+  for (const auto& saved : copies) {
+    if (!options.all && std::ranges::count(options.ids, saved.id) == 0) continue;
+    if (const auto removed = remove_saved_copy(saved, options.force); !removed) code = report_copy_error(removed.error());
+    else std::cout << "removed " << saved.id << "\n";
+  }
+  return code;
+}
+
+void add_copy(Commands& commands) {
+  auto& options = commands.keep<CopyOptions>();
+  auto& request = options.request;
+  auto& command = commands.add(
+      commands.app, "copy", "Move messages from a source to destinations, each stored once",
+      [&] { return commands.with_settings([&](const Settings& settings) { return copy_messages(settings, options); }); }, kServe);
+  command.add_option("source", request.from, "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")->required();
+  command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")->required();
+  command.add_option("--when", request.when, "Deliver only the messages for which this SQL expression is true");
+  command.add_option("--shape", request.shape, "Deliver the value of this SQL expression instead of the message");
+  command.add_flag("--drain", request.drain, "End once the source has nothing more");
+  command.add_option("--limit", request.limit, "End after reading this many messages")->check(CLI::PositiveNumber);
+  auto* peek = command.add_flag("--peek", request.peek, "Read what the source has now, and change no position");
+  auto* restart = command.add_flag("--restart", request.restart, "Forget earlier runs, and copy the source again from its beginning")->excludes(peek);
+  command.add_option("--rejects", request.rejects, "Write the failed messages and their reasons to this file, as JSON Lines")->type_name("FILE");
+  command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")->excludes(peek, restart);
+  command.add_flag("--discard-failed", request.discard_failed, "Keep no failed messages after this run");
+  command.add_flag("--json", options.json, "Print the summary as JSON");
+  commands.add_data_dir(command);
+  command.footer("It ends with the source, or at Ctrl-C; the same command resumes where it stopped. `flexiconnect connectors` describes the addresses.");
+}
+
+void add_saved_copies(Commands& commands) {
+  auto& options = commands.keep<CopiesOptions>();
+  const auto list = [&] { return commands.with_settings([&](const Settings& settings) { return list_copies(settings, options.json); }); };
+  auto& copies = commands.add(commands.app, "copies", "List or remove the saved state of copies", {}, kData);
+  copies.require_subcommand(0, 1);
+  copies.final_callback([&commands, &copies, list] {
+    commands.serve = false;
+    if (copies.get_subcommands().empty()) commands.code = list();
+  });
+  auto& listing = commands.add(copies, "list", "List them; the default", list);
+  auto& remove = commands.add(copies, "remove", "Remove the state of copies", [&] {
+    return commands.with_settings([&](const Settings& settings) { return remove_copies(settings, options); });
+  });
+  remove.alias("rm");
+  auto* ids = remove.add_option("id", options.ids, "As the list shows it");
+  remove.add_flag("--all", options.all, "Every copy")->excludes(ids);
+  remove.add_flag("--force", options.force, "Also if waiting or failed messages are lost");
+  for (auto* command : {&copies, &listing}) command->add_flag("--json", options.json, "Print JSON");
+  for (auto* command : {&copies, &listing, &remove}) commands.add_data_dir(*command);
 }
 
 /// What the action's services would get of a message.
@@ -93,14 +146,9 @@ void add_copies(Commands& commands) {
   attempt.add_option("action", action, "An action of the settings")->required();
   attempt.add_option("file", file, "The message; - (the default) reads it from standard input");
 
-  auto& options = commands.keep<CopyOptions>();
-  auto& command = commands.add(
-      commands.app, "copy", "Move messages from a source to destinations, each stored once",
-      [&] { return commands.with_settings([&](const Settings& settings) { return copy_messages(settings, options); }); }, kServe);
-  command.add_option("source", options.from, "Where they come from: nats://host:4222/subject, file:orders.jsonl, - (docs/endpoints.md)")->required();
-  command.add_option("destination", options.to, "Where they go; several: each gets every message")->required();
-  commands.add_data_dir(command);
-  command.footer("It ends with the source, or at Ctrl-C; the same command goes on where it stopped.");
+  add_copy(commands);
+  add_saved_copies(commands);
+  add_connectors(commands);
 }
 
 }  // namespace flexi::apps::cli

@@ -80,6 +80,7 @@ void add_flows(Commands& commands);
 void add_users(Commands& commands);
 void add_transfers(Commands& commands);
 void add_copies(Commands& commands);
+void add_connectors(Commands& commands);
 void add_settings(Commands& commands);
 
 }  // namespace flexi::apps::cli

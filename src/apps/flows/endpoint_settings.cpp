@@ -4,6 +4,7 @@
 #include <set>
 
 #include "apps/flows/endpoints.hpp"
+#include "connectors/file/file_names.hpp"
 #include "pipeline/shape.hpp"
 
 namespace flexi::apps {
@@ -17,6 +18,14 @@ namespace {
 bool starts_address(const std::string& text) {
   const auto endpoint = Endpoint::parse(text);
   return text.find("://") != text.npos || text.starts_with("mailto:") || (endpoint && connector_of(endpoint.value()));
+}
+
+/// The source that reads the destination's file under another name, or through a folder or pattern.
+const NamedAddress* find_file_source(const std::vector<NamedAddress>& sources, const std::string& destination) {
+  const auto output = file_path_of(destination);
+  for (auto& source : sources)
+    if (const auto input = file_path_of(source.url); input && output && connectors::file::would_read(*input, *output)) return &source;
+  return nullptr;
 }
 
 void check_addresses(runtime::Problems& problems, const std::string& name, const services::broker::CustomActionOptions& action) {
@@ -33,6 +42,9 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
     else if (!used.insert(canonical_address(entry.url)).second)
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
                                             " stands there twice, or is a source of the same action: its messages would go round and round"});
+    else if (const auto* source = find_file_source(action.from, entry.url))
+      problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would be read again by the source " +
+                                            Endpoint::parse(source->url).value().name + ": name a file elsewhere"});
   }
 }
 

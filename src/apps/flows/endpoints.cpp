@@ -7,12 +7,14 @@
 #include "connectors/amqp/amqp.hpp"
 #include "connectors/cron/cron.hpp"
 #include "connectors/file/file.hpp"
+#include "connectors/file/file_names.hpp"
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/mqtt/mqtt.hpp"
 #include "connectors/nats/nats.hpp"
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/redis/redis.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps {
 
@@ -22,7 +24,12 @@ using drivers::Endpoint;
 
 namespace {
 
-const Connector kEvents{.schemes = {"events"}, .source = make_events_source};
+const Connector kEvents{.schemes = {"events"},
+                        .source = make_events_source,
+                        .can_peek = true,
+                        .summary = "The alerts of a FlexiConnect server",
+                        .example = "events://host:8080",
+                        .guarantees = "Order is kept. Each alert since the first start is read once."};
 
 const Connector* const kConnectors[] = {
     &kEvents,
@@ -56,10 +63,19 @@ std::string extract_option(Endpoint& endpoint, std::string_view name) {
 
 }  // namespace
 
+std::span<const Connector* const> all_connectors() { return kConnectors; }
+
 const Connector* connector_of(const Endpoint& endpoint) {
   for (auto* connector : kConnectors)
     if (std::find(connector->schemes.begin(), connector->schemes.end(), endpoint.scheme) != connector->schemes.end()) return connector;
   return nullptr;
+}
+
+std::optional<std::string> file_path_of(const std::string& url) {
+  const auto endpoint = Endpoint::parse(url);
+  if (!endpoint || endpoint.value().scheme != "file") return std::nullopt;
+  auto path = runtime::expand_home(endpoint.value().path);
+  return connectors::file::is_stream(path) ? std::nullopt : std::optional(std::move(path));
 }
 
 Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url) {
@@ -72,9 +88,10 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
   return endpoint.wrong("messages can't go there: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
 }
 
-Result<OpenedSource> open_source(std::string_view url, std::string reader) {
+Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
   endpoint.reader = std::move(reader);
+  endpoint.peek = peek;
   auto id_field = extract_option(endpoint, "id");
   auto* connector = connector_of(endpoint);
   if (!connector || !connector->source) return endpoint.wrong("no messages come from there: a source begins with " + schemes_with(&Connector::source));

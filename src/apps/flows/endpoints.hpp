@@ -3,6 +3,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 
 #include "apps/flows/endpoint_names.hpp"
@@ -17,8 +19,12 @@ namespace flexi::apps {
 /// Creates the client of a webhook or an external service.
 using ConnectForeign = std::function<core::Result<std::unique_ptr<core::Client>>(std::string endpoint)>;
 
+std::span<const connectors::Connector* const> all_connectors();
 /// Null for webhooks, services and unknown schemes.
 const connectors::Connector* connector_of(const drivers::Endpoint& endpoint);
+
+/// The path of a `file:` address. None for other addresses, standard input and output, pipes and devices.
+std::optional<std::string> file_path_of(const std::string& url);
 
 /// One entry of `from`.
 struct OpenedSource {
@@ -27,7 +33,7 @@ struct OpenedSource {
 };
 /// @param reader Endpoint::reader
 /// @return invalid_argument that says what is wrong with the address, or lists the schemes
-core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect");
+core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect", bool peek = false);
 
 /// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
 core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url);

@@ -99,7 +99,7 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
   std::shared_ptr<const pipeline::Shape> shape;
   if (!flow.write_through && !(options.when.empty() && options.shape.empty())) {
-    FLEXI_TRY(shape, pipeline::Shape::make(options.when, options.shape));
+    FLEXI_TRY(shape, pipeline::Shape::make(options.when, options.shape, std::bind_front(ports_.warn, action)));
   }
   for (std::size_t i = 0; auto& identity : identities_of(action, options.to)) {
     const auto& entry = options.to[i++];

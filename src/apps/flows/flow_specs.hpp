@@ -29,6 +29,7 @@ class FlowSpecs {
     std::function<core::Handler*(const std::string& action)> service_of{};  ///< of a `url` action
     /// Makes the publisher of one queue, where RabbitMQ is the buffer. Null: the journal is.
     std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
+    std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
   };
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 

@@ -11,6 +11,7 @@ Flows::Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process)
     : targets_(process.shards.executor(0), process.log), specs_(std::move(ports), settings.queue, targets_) {}
 
 Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process) {
+  if (!ports.warn) ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_, pipeline::Pipeline::open({journal, *flows->scheduler_, process.log, process.metrics, flow_limits(settings.queue)}));
   return flows;

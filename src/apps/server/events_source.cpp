@@ -43,7 +43,9 @@ class EventsSource final : public core::Source {
         known = at;
         intake.add({.value = boost::json::serialize(element)}, {.dedup_key = at});
         if (!intake.push(at)) return core::ok();
+        if (intake.stopping()) return core::ok();
       }
+      intake.report_caught_up();
     } while (intake.sleep(kEventsPollInterval));
     return core::ok();
   }

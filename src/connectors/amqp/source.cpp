@@ -25,7 +25,7 @@ using drivers::amqp::MethodReply;
 
 namespace {
 
-constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000};
+constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000}, kSilenceWhenDrained{500};
 
 struct SourceOptions {
   std::int64_t prefetch = 1000;
@@ -86,6 +86,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
 
   void read() {
     const auto resume_deadline = Clock::now() + kResumeTimeout;
+    auto last_activity = Clock::now();
     // A commit cannot interrupt a wait for the socket, so the waits are short while there is progress.
     for (auto timeout = kShortestPoll; !ended_ && channel_.is_open() && !intake_.stopping();) {
       const bool pushed = push(), acknowledged = acknowledge();
@@ -93,6 +94,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
       const bool window_full = !must_push_ && std::ssize(tags_) >= options_.prefetch;
       if (window_full) intake_.wait_committed(acknowledged_ + 1, timeout);
       channel_.poll(window_full ? std::chrono::milliseconds() : timeout);
+      if (!tags_.empty()) last_activity = Clock::now();
+      if (intake_.is_draining() && Clock::now() > last_activity + kSilenceWhenDrained && is_drained()) intake_.report_caught_up();
       // RabbitMQ accepts an offset beyond the end of a stream, and silently waits for it.
       if (stream_ && stream_->kind == StreamPosition::Kind::after && !resumed_ && Clock::now() > resume_deadline)
         end_with(core::not_found(address_.name + " has no message at offset " + std::to_string(stream_->value) +
@@ -100,9 +103,17 @@ class Subscription final : private drivers::amqp::ChannelUser {
     }
     if (const auto& why = channel_.connection().why_over()) end_with(core::unavailable(address_.name + ": " + why->message, why->detail));
     if (!channel_.is_open()) end_with(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + close_reason_));
+    if (channel_.is_open() && must_push_ && intake_.stopping()) intake_.flush(kFlushTimeout);  // makes room for the last batch
     if (channel_.is_open()) push();  // otherwise the open batch is redelivered anyway
     intake_.flush(kFlushTimeout);
     if (channel_.is_open()) acknowledge();
+  }
+
+  /// A stream's count includes what has been read, so there the silence must suffice.
+  bool is_drained() {
+    amqp_queue_declare_t declare{.queue = bytes_of(address_.queue), .passive = 1};
+    const auto reply = channel_.call(AMQP_QUEUE_DECLARE_METHOD, &declare, [this] { return !intake_.stopping(); });
+    return reply && !reply.value().refused() && (stream_ || reply.value().messages == 0) && tags_.empty();
   }
 
   bool push() {
@@ -124,7 +135,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
 
   void on_delivery(drivers::amqp::Delivery delivery) override {
     const auto& message = delivery.message;
-    if (ended_) return;
+    if (ended_ || intake_.stopping()) return;
     if (message.truncated())
       return end_with(core::invalid_argument(address_.name + " has a message of " + std::to_string(message.body_bytes) + " bytes, more than 64 MiB: remove it"));
 

@@ -10,7 +10,12 @@ namespace flexi::connectors::cron {
 
 using core::Result;
 
-const Connector kConnector{.schemes = {"cron"}, .source = make_source};
+const Connector kConnector{.schemes = {"cron"},
+                           .source = make_source,
+                           .can_peek = true,
+                           .summary = "A message at each time of a schedule",
+                           .example = "cron:0 7 * * 1-5",
+                           .guarantees = "Each time fires once. Of several missed times, only the last is delivered."};
 
 namespace {
 
@@ -37,6 +42,7 @@ class CronSource final : public core::Source {
     for (auto next = schedule_.next(last); next && !intake.stopping();) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(next->at - now_());
       if (left.count() > 0) {
+        intake.report_caught_up();
         intake.sleep(std::min(left, kMaxSleep));
         continue;
       }

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <ctime>
@@ -10,11 +11,11 @@
 #include <optional>
 #include <unordered_map>
 
+#include "connectors/file/byte_input.hpp"
 #include "connectors/file/file.hpp"
 #include "connectors/file/journal.hpp"
-#include "connectors/file/line_cutter.hpp"
-#include "connectors/file/line_format.hpp"
 #include "connectors/file/stream_writer.hpp"
+#include "connectors/file/write_options.hpp"
 #include "runtime/new_file.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -24,20 +25,8 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kHeadBytes = 64 * 1024, kMinBatchBytes = 128 * 1024, kPrefetchDistance = 8;
+constexpr std::size_t kMinBatchBytes = 128 * 1024, kPrefetchDistance = 8;
 constexpr int kMaxFilesPerDay = 10'000;
-
-struct WriteOptions {
-  std::string format = "lines";
-  std::int64_t max_bytes = 0;
-  bool daily = false, once = true;
-  void describe(runtime::OptionVisitor& v) {
-    v.field("format", format, "lines, or csv: a table whose columns are the fields of JSON objects", {.one_of = "lines, csv"});
-    v.field("max_bytes", max_bytes, "Start a new file at this size; 0: never", {.least = 1024, .or_zero = true});
-    v.field("daily", daily, "Start a new file each day");
-    v.field("once", once, "Keep a journal beside the file, so that no message is written twice");
-  }
-};
 
 std::string day_of(std::time_t time) {
   std::tm local{};
@@ -49,14 +38,16 @@ std::string day_of(std::time_t time) {
 
 class FileDestination final : public core::Destination {
  public:
-  FileDestination(std::string path, std::string name, WriteOptions options)
-      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), journal_(path_) {
-    if (options_.format == "csv") encoder_.table.emplace();
-  }
+  FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder)
+      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), journal_(path_), encoder_(std::move(encoder)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     FLEXI_TRY(open());
-    if (stream_) return stream_->deliver(delivery.records);
+    if (stream_) {
+      auto result = stream_->deliver(delivery.records);
+      escaped_cells_ = stream_->escaped_cells();
+      return result;
+    }
     scope_ = checksum_of(delivery.label);
     ids_.clear();
     for (auto& outgoing : delivery.records) ids_.push_back(fingerprint(outgoing.id, scope_));
@@ -69,7 +60,10 @@ class FileDestination final : public core::Destination {
     return result;
   }
 
+  std::uint64_t escaped_cells() const override { return escaped_cells_; }
+
   Result<std::string> probe() override {
+    if (const auto status = status_of(path_); status && status->is_folder) return core::unavailable(name_ + " is a folder: name a file in it");
     if (path_ == "-" || ::access(path_.c_str(), W_OK) == 0) return std::string();
     if (errno != ENOENT || ::access(folder().c_str(), W_OK) != 0) return failure();
     return std::string("as a new file");
@@ -100,15 +94,25 @@ class FileDestination final : public core::Destination {
     return core::ok();
   }
 
-  /// Checks the file's encoding and adopts its CSV header.
-  Result<void> read_head(std::string_view head, LineEncoder& encoder) const {
-    const auto form = TextForm::of(head, false);
-    if (form.start.encoding != runtime::Encoding::utf8) return core::unavailable(name_ + " is UTF-16, but messages are written as UTF-8: name another file");
-    if (!encoder.table) return core::ok();
-    CsvReader rows;
-    if (auto header = rows.read_header(head, form); !header) return core::unavailable(name_ + " has a header that " + header.error().message);
-    if (rows.has_header()) encoder.table.emplace(rows.names(), rows.separator());
+  /// A file keeps the compression that it has, whatever its name.
+  Result<void> read_head() {
+    const bool is_new = size_of(file_) == 0;
+    compression_ = is_new ? compression_of_path(path_) : compression_of_content(bytes_at(file_, 0, kMagicBytes));
+    trailer_ = encoder_.trailer().empty() ? "" : compress(encoder_.trailer(), compression_);
+    const auto head = head_of(file_);
+    if (const auto adopted = head ? options_.adopt(head.value(), encoder_) : head.error(); !adopted)
+      return core::unavailable(name_ + " " + adopted.error().message);
+    head_known_ = !is_new;
     return core::ok();
+  }
+
+  /// The end of an array is removed before a batch and written again after it, so no intent includes it.
+  Result<std::int64_t> end_of_records() const {
+    const auto size = size_of(file_), trailer_bytes = std::ssize(trailer_);
+    if (trailer_.empty() || size == 0) return size;
+    if (size > trailer_bytes && bytes_at(file_, size - trailer_bytes, trailer_.size()) == trailer_) return size - trailer_bytes;
+    if (options_.once && journal_.ends_at(fingerprint(identity_), size)) return size;  // interrupted
+    return core::unavailable(name_ + " holds a JSON array that another program wrote or that is incomplete: name another file");
   }
 
   Result<void> lock_journal(const core::Delivery& delivery) {
@@ -119,30 +123,46 @@ class FileDestination final : public core::Destination {
         for (std::size_t i = 0; i < ids_.size(); ++i) by_id[ids_[i]] = &delivery.records[i];
         encoder = encoder_;
         const auto head = bytes_at(file_, 0, kHeadBytes);
-        if (!read_head(head.substr(0, head.rfind('\n') + 1), encoder)) return std::nullopt;  // without a torn header
+        if (compression_of_content(head) == Compression::none && !options_.adopt(head.substr(0, head.rfind('\n') + 1), encoder))
+          return std::nullopt;  // without a torn header
       }
       const auto found = by_id.find(id);
       if (found == by_id.end() || !encoder.append(line, found->second->record.value_bytes(), false)) return std::nullopt;
+      if (encoder.format == Format::json && found->second == &delivery.records.front()) {
+        const auto first = "[" + line.substr(1);
+        if (first.starts_with(bytes_at(file_, 0, first.size()))) line = first;
+      }
       return found->second->offset;
     });
   }
 
   Result<void> write_batch(const core::Delivery& delivery) {
     FLEXI_TRY(open());  // another process may have rotated the file while we waited for the lock
-    if (!head_known_) {
-      FLEXI_TRY(read_head(bytes_at(file_, 0, kHeadBytes), encoder_));
-      head_known_ = size_of(file_) > 0;
-    }
     FLEXI_TRY(rotate());
-    Intent intent{.file = fingerprint(identity_), .begin = size_of(file_), .writer = delivery.writer.empty() ? 0 : fingerprint(delivery.writer), .scope = scope_};
+    if (!head_known_) {
+      FLEXI_TRY(read_head());
+    }
+    FLEXI_TRY(const auto begin, end_of_records());
+    Intent intent{.file = fingerprint(identity_), .begin = begin, .writer = delivery.writer.empty() ? 0 : fingerprint(delivery.writer), .scope = scope_};
+    encoder_.table.escaped_cells = 0;
     const auto count = encode(delivery.records, intent);
     if (!ends_.empty()) {
-      const auto begin = intent.begin;
+      if (compression_ != Compression::none) {
+        text_ = compress(text_, compression_);
+        ends_ = {{intent.ids.size(), text_.size(), ends_.back().last_offset}};  // its records are stored together or not at all
+        intent.preamble.clear();
+      }
+      if (!trailer_.empty() && ::ftruncate(file_.fd(), begin) != 0) return failure();
       if (options_.once) {
         intent.first_offset = delivery.records.front().offset;
         intent.seal(text_, ends_);
         FLEXI_TRY(journal_.append(std::move(intent)));
       }
+      text_ += trailer_;
+      FLEXI_TRY(write_text(begin));
+      escaped_cells_ += encoder_.table.escaped_cells;
+    } else if (!trailer_.empty() && begin > 0 && begin == size_of(file_)) {
+      text_ = trailer_;
       FLEXI_TRY(write_text(begin));
     }
     for (auto& outgoing : delivery.records.first(count)) outgoing.stored = !outgoing.rejection;
@@ -154,7 +174,7 @@ class FileDestination final : public core::Destination {
     const auto stored_offsets = journal_.offsets_without_ids(intent.writer, scope_);
     // A rotation ends the batch, but small limits must not cost a sync every few records.
     const auto room = options_.max_bytes > 0 ? std::max(static_cast<std::size_t>(options_.max_bytes - intent.begin), kMinBatchBytes) : text_.max_size();
-    if (intent.begin > 0 && bytes_at(file_, intent.begin - 1, 1) != "\n") intent.preamble = "\n";
+    if (intent.begin > 0 && compression_ == Compression::none && trailer_.empty() && bytes_at(file_, intent.begin - 1, 1) != "\n") intent.preamble = "\n";
     text_ = intent.preamble;
     ends_.clear();
     intent.ids.reserve(records.size());
@@ -194,6 +214,9 @@ class FileDestination final : public core::Destination {
     if (options_.max_bytes == 0 && !options_.daily) return core::ok();
     struct stat status {};
     if (::fstat(file_.fd(), &status) != 0) return failure();
+    if (!head_known_) {
+      FLEXI_TRY(read_head());  // the next file has the same columns
+    }
     const auto day = day_of(status.st_mtime);
     const bool due = (options_.max_bytes > 0 && status.st_size >= options_.max_bytes) || (options_.daily && day != day_of(std::time(nullptr)));
     if (!due || status.st_size == 0) return core::ok();
@@ -213,6 +236,9 @@ class FileDestination final : public core::Destination {
   OpenFile file_;
   std::string identity_;
   bool head_known_ = false;
+  Compression compression_ = Compression::none;
+  std::string trailer_;  ///< LineEncoder::trailer() as it is stored
+  std::atomic<std::uint64_t> escaped_cells_ = 0;
 
   // The current batch. The buffers are reused.
   std::uint32_t scope_ = 0;
@@ -227,7 +253,9 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (to.path.empty() || !to.hosts.empty()) return to.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
-  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options));
+  auto encoder = options.make_encoder(to.path);
+  if (!encoder) return to.wrong(encoder.error().message);
+  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options, std::move(encoder).value()));
 }
 
 }  // namespace flexi::connectors::file

@@ -5,7 +5,7 @@
 
 namespace flexi::connectors::file {
 
-/// "file:orders.jsonl", "file:///var/spool/orders.csv?format=csv", "-": one message a line, or a row.
+/// "file:orders.jsonl", "file:///var/spool/orders.csv?format=csv", "-": one message for each line, row or JSON value.
 extern const Connector kConnector;
 
 core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/intent.hpp"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include <bit>
 #include <charconv>
 #include <sstream>
@@ -67,8 +64,6 @@ std::optional<Intent> decode_version_2(std::string_view bytes) {
 }
 
 }  // namespace
-
-std::uint64_t fingerprint(std::string_view bytes, std::uint64_t seed) { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
 
 void Intent::seal(std::string_view text, std::span<const Prefix> ends) {
   version = 2;

@@ -20,10 +20,9 @@
 #include <string_view>
 #include <vector>
 
-namespace flexi::connectors::file {
+#include "connectors/file/content_hash.hpp"
 
-/// XXH3, 64 bits. The results are stored.
-std::uint64_t fingerprint(std::string_view bytes, std::uint64_t seed = 0);
+namespace flexi::connectors::file {
 
 /// The complete records at the start of a batch.
 struct Prefix {

@@ -13,6 +13,8 @@
 #include <set>
 #include <thread>
 
+#include "connectors/file/file_names.hpp"
+
 namespace flexi::connectors::file {
 
 using core::Result;
@@ -24,9 +26,9 @@ constexpr std::size_t kMaxJournalBytes = 1 << 20;
 /// What compaction keeps: ids up to either of the first two limits, and the offsets of that many writers.
 constexpr std::size_t kKeptBytes = kMaxJournalBytes / 2, kKeptIds = 24'000, kKeptWriters = 2'000;
 
-std::string journal_path(const std::filesystem::path& output) { return output.parent_path() / ("." + output.filename().string() + ".flexiconnect"); }
-
 }  // namespace
+
+std::string journal_path(const std::filesystem::path& output) { return output.parent_path() / ("." + output.filename().string() + ".flexiconnect"); }
 
 Journal::Journal(std::string output_path) : output_path_(std::move(output_path)), path_(journal_path(output_path_)) {}
 

@@ -13,6 +13,7 @@
 // truncated, and the intent is shortened to match. The journal is not synced, so a power failure can repeat a batch but cannot lose one.
 
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <string>
 #include <vector>
@@ -23,6 +24,8 @@
 #include "core/result.hpp"
 
 namespace flexi::connectors::file {
+
+std::string journal_path(const std::filesystem::path& output);
 
 /// Lifetime/threads: one thread; all other calls are made between lock() and unlock()
 class Journal {
@@ -44,6 +47,10 @@ class Journal {
   const FingerprintSet& ids() const { return ids_; }
   /// The writer's newest batch that ids() cannot recognise, because it was compacted or written under another label.
   Offsets offsets_without_ids(std::uint64_t writer, std::uint32_t scope) const;
+  /// Whether the last batch ends at this size of this file.
+  bool ends_at(std::uint64_t file, std::int64_t size) const {
+    return !entries_.empty() && entries_.back().intent.file == file && entries_.back().intent.end() == size;
+  }
   core::Result<void> append(Intent intent);
 
  private:

@@ -34,21 +34,36 @@ std::optional<drivers::wire::Content> unwrap(std::string_view line) {
   return std::move(content).value();
 }
 
+void append_without_whitespace(std::string& out, std::string_view json) {
+  bool in_string = false, escaped = false;
+  for (const char c : json) {
+    if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t')) out += c;
+    in_string ^= c == '"' && !escaped;
+    escaped = c == '\\' && !escaped;
+  }
+}
+
 core::Result<void> LineEncoder::append(std::string& out, std::string_view value, bool starts_file) {
-  if (table) return table->append(out, value);
+  if (is_table(format)) return table.append(out, value);
+  const bool in_array = format == Format::json;
+  if (in_array) out += starts_file ? "[\n" : ",\n";
   if (!runtime::is_utf8(value)) {
     out += R"({"$message":{"base64":")";
     runtime::append_base64(out, value);
     out += "\"}}";
-  } else if (survives_as_line(value, starts_file)) {
+  } else if (survives_as_line(value, starts_file) && (!in_array || runtime::is_json(value))) {
     out += value;
+  } else if (format != Format::lines && runtime::is_json(value) && value.find("$message") == value.npos) {
+    append_without_whitespace(out, value);
   } else {
     out += R"({"$message":{"text":)";
     runtime::append_json_string(out, value);
     out += "}}";
   }
-  out += '\n';
+  if (!in_array) out += '\n';
   return core::ok();
 }
+
+std::string LineEncoder::header() { return (has_bom ? "\xEF\xBB\xBF" : "") + (is_table(format) && has_header ? table.header() : ""); }
 
 }  // namespace flexi::connectors::file

@@ -2,32 +2,40 @@
 #include "connectors/file/open_file.hpp"
 
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/crc.hpp>
 #include <cerrno>
-#include <filesystem>
-#include <sstream>
+#include <csignal>
+
+#include "connectors/file/content_hash.hpp"
 
 namespace flexi::connectors::file {
 
-namespace fs = std::filesystem;
-
 namespace {
 
-constexpr std::size_t kMostTail = 256;
+constexpr std::uint32_t kNetworkFileSystems[] = {NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC};
 
-std::string identity(int folder, const char* path, int flags) {
+core::Timestamp time_of(const statx_timestamp& time) { return core::Timestamp(std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec)); }
+
+std::optional<FileStatus> status_at(int folder, const char* path, int flags) {
   struct statx status {};
-  if (::statx(folder, path, flags, STATX_INO | STATX_BTIME, &status) != 0) return {};
-  std::ostringstream text;
-  text << status.stx_dev_major << '.' << status.stx_dev_minor << '.' << status.stx_ino << '.' << status.stx_btime.tv_sec << '.' << status.stx_btime.tv_nsec;
-  return text.str();
+  if (::statx(folder, path, flags, STATX_BASIC_STATS | STATX_BTIME, &status) != 0) return std::nullopt;
+  using std::to_string;
+  return FileStatus{.identity = to_string(status.stx_dev_major) + '.' + to_string(status.stx_dev_minor) + '.' + to_string(status.stx_ino) + '.' +
+                                to_string(status.stx_btime.tv_sec) + '.' + to_string(status.stx_btime.tv_nsec),
+                    .size = static_cast<std::int64_t>(status.stx_size),
+                    .modified = time_of(status.stx_mtime),
+                    .changed = time_of(status.stx_ctime),
+                    .is_regular = S_ISREG(status.stx_mode),
+                    .is_folder = S_ISDIR(status.stx_mode),
+                    .is_deleted = status.stx_nlink == 0};
 }
-
-OpenFile open_to_read(const std::string& path) { return OpenFile(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)); }
 
 }  // namespace
 
@@ -35,8 +43,8 @@ OpenFile::~OpenFile() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-std::string identity_of(const OpenFile& file) { return identity(file.fd(), "", AT_EMPTY_PATH); }
-std::string identity_of(const std::string& path) { return identity(AT_FDCWD, path.c_str(), 0); }
+std::string identity_of(const OpenFile& file) { return status_of(file).value_or(FileStatus()).identity; }
+std::string identity_of(const std::string& path) { return status_of(path).value_or(FileStatus()).identity; }
 
 std::int64_t size_of(const OpenFile& file) {
   struct stat status {};
@@ -71,76 +79,30 @@ std::uint32_t checksum_of(std::string_view bytes) {
   return crc.checksum();
 }
 
-void Mark::move_to(std::int64_t to, std::string_view read) {
-  offset = to;
-  tail = std::min(read.size(), kMostTail);
-  checksum = checksum_of(read.substr(read.size() - tail));
+OpenFile open_to_read(const std::string& path) { return OpenFile(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)); }
+
+bool is_readable(const OpenFile& file, std::chrono::milliseconds timeout) {
+  pollfd readable{.fd = file.fd(), .events = POLLIN, .revents = 0};
+  return ::poll(&readable, 1, static_cast<int>(timeout.count())) > 0;
 }
 
-bool Mark::fits(const OpenFile& opened) const {
-  return size_of(opened) >= offset && checksum_of(bytes_at(opened, offset - static_cast<std::int64_t>(tail), tail)) == checksum;
+std::optional<bool> has_writer(const OpenFile& file) {
+  // Network file systems refuse leases for reasons of their own.
+  struct statfs system {};
+  if (::fstatfs(file.fd(), &system) != 0 || std::ranges::count(kNetworkFileSystems, static_cast<std::uint32_t>(system.f_type)) > 0) return std::nullopt;
+  // The kernel refuses a read lease while the file is open for writing. A writer that arrives now raises a signal; SIGURG is ignored by default.
+  ::fcntl(file.fd(), F_SETSIG, SIGURG);
+  if (::fcntl(file.fd(), F_SETLEASE, F_RDLCK) != 0) return errno == EAGAIN ? std::optional(true) : std::nullopt;
+  ::fcntl(file.fd(), F_SETLEASE, F_UNLCK);
+  return false;
 }
 
-std::string Mark::str() const {
-  std::ostringstream text;
-  text << file << ' ' << begun << ' ' << offset << ' ' << tail << ' ' << checksum;
-  return text.str();
+std::uint64_t FileStatus::stamp() const {
+  return fingerprint(identity + " " + std::to_string(size) + " " + std::to_string(modified.time_since_epoch().count()),
+                     static_cast<std::uint64_t>(changed.time_since_epoch().count()));
 }
 
-std::optional<Mark> Mark::parse(const std::string& text) {
-  Mark mark;
-  std::istringstream in(text);
-  if (!(in >> mark.file >> mark.begun >> mark.offset >> mark.tail >> mark.checksum)) return std::nullopt;
-  return mark;
-}
-
-std::vector<std::string> rotated_from(const std::string& path) {
-  const fs::path file(path);
-  const auto name = file.filename().string();
-  const auto folder = file.has_parent_path() ? file.parent_path() : fs::path(".");
-  std::vector<std::pair<fs::file_time_type, std::string>> found;
-  std::error_code ec;
-  for (fs::directory_iterator it(folder, ec), end; !ec && it != end; it.increment(ec)) {
-    const auto other = it->path().filename().string();
-    if (other.size() < name.size() + 2 || !other.starts_with(name) || (other[name.size()] != '.' && other[name.size()] != '-')) continue;
-    if (other.find_first_not_of("0123456789.-_", name.size()) != other.npos) continue;
-    std::error_code gone;
-    const auto written = fs::last_write_time(it->path(), gone);
-    if (!gone) found.emplace_back(written, (folder / other).string());
-  }
-  std::sort(found.begin(), found.end());
-  std::vector<std::string> paths;
-  for (auto& [written, each] : found) paths.push_back(std::move(each));
-  return paths;
-}
-
-std::vector<Part> parts_behind(const std::string& path, const std::optional<Mark>& mark, bool look_for_rotated) {
-  std::vector<Part> parts;
-  auto current = open_to_read(path);
-  if (mark && current && identity_of(current) == mark->file && mark->fits(current)) {
-    parts.push_back({std::move(current), *mark});
-    return parts;
-  }
-  auto begun = mark ? mark->begun + 1 : 0;
-  if (mark && look_for_rotated) {
-    const auto rotated = rotated_from(path);
-    std::vector<OpenFile> opened;
-    for (auto& each : rotated) opened.push_back(open_to_read(each));
-    auto rest = std::find_if(opened.begin(), opened.end(), [&](auto& each) { return each && identity_of(each) == mark->file && mark->fits(each); });
-    // One that was copied and emptied: the newest copy that goes on where we were.
-    if (rest == opened.end() && mark->tail > 0) {
-      const auto copy = std::find_if(opened.rbegin(), opened.rend(), [&](auto& each) { return each && mark->fits(each); });
-      if (copy != opened.rend()) rest = std::prev(copy.base());
-    }
-    for (auto it = rest; it != opened.end(); ++it) {
-      if (!*it) continue;
-      auto from = it == rest ? *mark : Mark{.file = identity_of(*it), .begun = begun++};
-      parts.push_back({std::move(*it), std::move(from)});
-    }
-  }
-  auto from = Mark{.file = identity_of(current), .begun = begun};
-  parts.push_back({std::move(current), std::move(from)});
-  return parts;
-}
+std::optional<FileStatus> status_of(const std::string& path) { return status_at(AT_FDCWD, path.c_str(), 0); }
+std::optional<FileStatus> status_of(const OpenFile& file) { return status_at(file.fd(), "", AT_EMPTY_PATH); }
 
 }  // namespace flexi::connectors::file

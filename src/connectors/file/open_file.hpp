@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
+
+#include "core/timestamp.hpp"
 
 namespace flexi::connectors::file {
 
@@ -39,31 +41,23 @@ std::string bytes_at(const OpenFile& file, std::int64_t offset, std::size_t coun
 std::size_t write_all(const OpenFile& file, std::string_view bytes);
 std::uint32_t checksum_of(std::string_view bytes);
 
-/// How far a source has read.
-struct Mark {
-  std::string file{};       ///< identity_of() it
-  std::uint64_t begun = 0;  ///< how many files the source had begun before it: one that is emptied and written anew is another
-  std::int64_t offset = 0;
-  std::size_t tail = 0;  ///< so many bytes before the offset have this checksum, unless the file was written anew
-  std::uint32_t checksum = 0;
+/// Does not block on a pipe.
+OpenFile open_to_read(const std::string& path);
+bool is_readable(const OpenFile& file, std::chrono::milliseconds timeout);
+/// Whether any process has the file open for writing. None: that cannot be known, as for another user's file.
+std::optional<bool> has_writer(const OpenFile& file);
 
-  /// @param read what stands right before the offset
-  void move_to(std::int64_t to, std::string_view read);
-  bool fits(const OpenFile& opened) const;
-  std::string str() const;
-  static std::optional<Mark> parse(const std::string& text);
+struct FileStatus {
+  std::string identity;  ///< identity_of()
+  std::int64_t size = 0;
+  core::Timestamp modified{}, changed{};  ///< a rename counts as a change
+  bool is_regular = false, is_folder = false, is_deleted = false;
+
+  /// Differs after any change.
+  std::uint64_t stamp() const;
 };
-
-/// What was made of `path` when it was rotated: "orders.jsonl.1", "orders.jsonl-20261221", "orders.jsonl.2026-12-21", last written last.
-/// What is compressed is no text any more.
-std::vector<std::string> rotated_from(const std::string& path);
-
-struct Part {
-  OpenFile file;
-  Mark from;
-};
-/// What is to be read behind `mark`, oldest first: the rest of its file, where it was rotated meanwhile, all that were rotated later, and `path` itself,
-/// which may be missing.
-std::vector<Part> parts_behind(const std::string& path, const std::optional<Mark>& mark, bool look_for_rotated);
+/// Follows symbolic links. @return none, with errno set, if it cannot be examined
+std::optional<FileStatus> status_of(const std::string& path);
+std::optional<FileStatus> status_of(const OpenFile& file);
 
 }  // namespace flexi::connectors::file

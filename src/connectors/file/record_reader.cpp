@@ -1,86 +1,148 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/record_reader.hpp"
 
+#include <algorithm>
+
 #include "connectors/file/line_format.hpp"
-#include "runtime/text/charset.hpp"
 
 namespace flexi::connectors::file {
 
 using core::Result;
 
-RecordReader::RecordReader(core::Intake& intake, Format format, Mark* mark)
-    : intake_(intake), format_(std::move(format)), mark_(mark), partition_(mark ? mark->file + " " + std::to_string(mark->begun) : ""),
-      record_begin_(mark ? mark->offset : 0), needs_dedup_keys_(intake.needs_dedup_keys()) {}
+namespace {
 
-Result<void> RecordReader::start(std::string_view head, TextForm form) {
-  lines_.emplace(form, record_begin_);
-  if (record_begin_ > 0 && format_.csv) return rows_.read_header(head, form, format_.charset);
+constexpr std::size_t kKeptOfLongLine = 1024;
+/// A few kilobytes of compressed data can hold a line that would take minutes to skip.
+constexpr std::int64_t kMaxSkippedBytes = std::int64_t{512} << 20;
+
+}  // namespace
+
+RecordReader::RecordReader(const OpenFile& file, Context context)
+    : file_(file), context_(std::move(context)), format_(format_named(context_.options.format, context_.path)),
+      buffer_(file, context_.partition.empty() ? ByteInput::Kind::stream : ByteInput::Kind::file) {}
+
+core::Error RecordReader::about(core::Error error, std::uint64_t line) const {
+  error.message = (context_.path == "-" ? "stdin" : context_.path) + (line == 0 ? "" : ":" + std::to_string(line)) + ": " + error.message;
+  return error;
+}
+
+void RecordReader::notice(std::string_view text) const { context_.intake.report_notice(about(core::internal(std::string(text))).message); }
+
+Result<bool> RecordReader::resume(const Position& saved) {
+  auto unchanged = buffer_.resume(saved, [this] { return context_.intake.stopping(); });
+  if (!unchanged) return about(std::move(unchanged).error());
+  record_begin_ = buffer_.offset();
+  if (unchanged.value() && record_begin_ < saved.offset)
+    notice("warning: line " + std::to_string(saved.lines + 1) + " was incomplete when it was read, and is now read again in full");
+  return unchanged;
+}
+
+Result<bool> RecordReader::fill() {
+  auto more = buffer_.fill();
+  if (!more) return about(std::move(more).error());
+  return more;
+}
+
+Result<void> RecordReader::start(More more) {
+  std::string head(buffer_.text().substr(0, kHeadBytes));
+  if (!context_.partition.empty()) {
+    FLEXI_TRY(head, head_of(file_));
+  }
+  const auto mark_bytes = static_cast<std::int64_t>(runtime::start_of_text(head).mark_bytes);
+  FLEXI_TRY(choice_, choose_parser(head, more, format_, context_.options, context_.path, record_begin_ > mark_bytes && buffer_.offset() > 0));
+  if (choice_.parser && !choice_.notice.empty() && buffer_.offset() == 0) notice(choice_.notice);
   return core::ok();
 }
 
-Result<void> RecordReader::feed(std::string_view bytes) {
-  if (!lines_) return core::ok();
-  lines_->add(bytes);
-  auto result = add_lines(bytes.empty());
-  update_mark();
-  return result;
+Result<void> RecordReader::parse(More more, LastRecord last) {
+  if (!choice_.parser && !buffer_.text().empty())
+    if (auto started = start(more); !started) return about(std::move(started).error());
+  const auto complete = more == More::none ? buffer_.input().check_complete() : core::ok();
+  if (choice_.parser) {
+    FLEXI_TRY(parse_records(complete ? more : More::coming, last));
+  }
+  if (!complete) return about(complete.error());
+  if (more == More::none && !refused_ && choice_.parser && !choice_.parser->missing_end().empty())
+    return about(core::invalid_argument(std::string(choice_.parser->missing_end()) + ": the file is incomplete"), buffer_.lines() + 1);
+  return core::ok();
 }
 
-void RecordReader::push() {
-  if (!std::exchange(has_unpushed_, false)) return;
-  update_mark();
-  stopped_ = !intake_.push(mark_ ? mark_->str() : std::string());
-  needs_dedup_keys_ = intake_.needs_dedup_keys();
-}
-
-Result<void> RecordReader::add_lines(bool ended) {
-  for (std::string_view line; !stopped_;) {
-    FLEXI_TRY(const bool found, lines_->next(line, ended));
-    if (!found && ended && rows_.size() > 0) return core::invalid_argument("has a quote without an end in the row at byte " + std::to_string(record_begin_));
-    if (!found) break;
-    if (format_.csv || !format_.charset.empty()) {
-      FLEXI_TRY(const bool complete, convert(line));
-      if (!complete) continue;
+Result<void> RecordReader::parse_records(More more, LastRecord last) {
+  const auto& form = choice_.form;
+  if (const auto before_data = static_cast<std::int64_t>(choice_.data_begin) - buffer_.offset(); before_data > 0) {
+    const auto skipped = buffer_.text().substr(0, static_cast<std::size_t>(before_data));
+    if (std::ssize(skipped) < before_data) return core::ok();
+    std::uint64_t line_ends = 0;
+    for (auto at = form.find_line_end(skipped, 0); at != skipped.npos; at = form.find_line_end(skipped, at)) ++line_ends;
+    // A header without its line end may not be complete.
+    if (is_table(format_) && skipped.size() == buffer_.text().size()) return core::ok();
+    buffer_.consume(skipped.size(), line_ends);
+    if (line_ends > 0) record_begin_ = buffer_.offset();
+  }
+  needs_dedup_keys_ = context_.intake.needs_dedup_keys();
+  while (!refused_ && has_unparsed()) {
+    if (long_line_) {
+      FLEXI_TRY(const bool ended, skip_long_line(more));
+      if (!ended) break;
+      continue;
     }
-    if (!line.empty()) add(line);
-    record_begin_ = lines_->offset();
+    const auto text = buffer_.text();
+    // A log that was truncated has zeros up to the position of its writer.
+    if (text.front() == '\0' && form.unit_bytes() == 1) {
+      buffer_.consume(std::min(text.find_first_not_of('\0'), text.size()), 0);
+      continue;
+    }
+    const bool too_long = text.size() > kMaxRecordBytes;
+    const auto parsed = choice_.parser->parse(text, too_long && more == More::coming ? More::stalled : more);
+    const auto line = buffer_.lines() + 1;
+    if (parsed.bytes == 0) {
+      if (!too_long) break;
+      if (format_ == Format::json) return about(core::invalid_argument("a JSON value has more than 64 MiB"), line);
+      choice_.parser->reset();
+      long_line_ = {buffer_.position(), std::string(text.substr(0, kKeptOfLongLine))};
+      continue;
+    }
+    if (parsed.unterminated && !parsed.value.empty() && last != LastRecord::take) {
+      const std::string reason(last == LastRecord::leave ? "another process is still writing the file" : parsed.defect);
+      if (!reason.empty()) return about(core::invalid_argument("the last line is incomplete, and is left until it has a line end: " + reason), line);
+    }
+    buffer_.consume(parsed.bytes, parsed.line_ends);
+    if (parsed.unterminated && !context_.partition.empty()) buffer_.end_with_fragment(parsed.bytes);
+    const auto offset = std::exchange(record_begin_, buffer_.offset());
+    if (!parsed.value.empty()) add(parsed.value, parsed.defect, offset, line);
   }
   return core::ok();
 }
 
-Result<bool> RecordReader::convert(std::string_view& line) {
-  if (!format_.charset.empty()) {
-    FLEXI_TRY(converted_, runtime::to_utf8(line, format_.charset));
-    line = converted_;
+Result<bool> RecordReader::skip_long_line(More more) {
+  const auto text = buffer_.text();
+  const auto end = choice_.form.find_line_end(text, 0);
+  const auto line = buffer_.lines() + 1;
+  if (end == text.npos && more != More::none) {
+    buffer_.consume(text.size() - text.size() % choice_.form.unit_bytes(), 0);
+    if (buffer_.offset() - long_line_->position.offset <= kMaxSkippedBytes) return false;
+    return about(core::invalid_argument("the line has more than 64 MiB, which is the limit, and does not end within 512 MiB"), line);
   }
-  if (!format_.csv) return true;
-  if (!rows_.add(line)) {
-    if (rows_.size() <= LineCutter::kMostBytes) return false;
-    return core::invalid_argument("has a row of more than 64 MiB at byte " + std::to_string(record_begin_) + ": a quote is not closed");
-  }
-  auto row = rows_.take();
-  if (!row) return core::invalid_argument("has a row at byte " + std::to_string(record_begin_) + " that " + row.error().message);
-  converted_ = std::move(row).value().value_or("");
-  line = converted_;
+  buffer_.consume(std::min(end, text.size()), end != text.npos);
+  const auto start = std::move(long_line_->start);
+  long_line_.reset();
+  add(start, "the line has more than 64 MiB, which is the limit; only its start is kept", std::exchange(record_begin_, buffer_.offset()), line);
   return true;
 }
 
-void RecordReader::add(std::string_view value) {
-  core::Origin origin;
-  if (mark_) {
-    origin = {.partition = partition_, .sequence = static_cast<std::uint64_t>(record_begin_)};
-    if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(record_begin_));
-    last_end_ = lines_->offset();
-    last_raw_ = lines_->raw();
-  }
-  has_unpushed_ = true;
+void RecordReader::add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line) {
+  const auto& partition = context_.partition;
+  core::Origin origin{.partition = partition,
+                      .sequence = partition.empty() ? 0 : static_cast<std::uint64_t>(offset),
+                      .location = {context_.is_one_of_several ? std::string_view(context_.path) : std::string_view(), line},
+                      .is_csv_row = is_table(format_),
+                      .defect = defect};
+  if (needs_dedup_keys_ && !partition.empty()) origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));
   headers_.clear();
-  const auto content = unwrap(value);
-  if (!intake_.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin)) push();
-}
-
-void RecordReader::update_mark() {
-  if (!last_raw_.empty()) mark_->move_to(last_end_, std::exchange(last_raw_, {}));
+  const auto content = defect.empty() ? unwrap(value) : std::nullopt;
+  if (context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin)) return;
+  refused_ = !context_.push();
+  needs_dedup_keys_ = context_.intake.needs_dedup_keys();
 }
 
 }  // namespace flexi::connectors::file

@@ -1,56 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 
-#include "connectors/file/csv.hpp"
-#include "connectors/file/line_cutter.hpp"
-#include "connectors/file/open_file.hpp"
+#include "connectors/file/parser_choice.hpp"
+#include "connectors/file/text_buffer.hpp"
 #include "core/source.hpp"
 
 namespace flexi::connectors::file {
 
-/// Turns the bytes of one file or stream into records and adds them to an intake.
-/// A record's partition is "FILE BEGUN" of the Mark, and its sequence is the offset at which the previous line or row ends.
-/// Lifetime/threads: the source's thread
+/// Turns one file or stream into records and adds them to an intake. A record's sequence is the offset at which the previous line or row ends.
+/// Errors begin with the file's name.
+/// Lifetime/threads: the source's thread; the file and what Context refers to outlive it
 class RecordReader {
  public:
-  struct Format {
-    bool csv = false;
-    std::string charset{};
+  struct Context {
+    core::Intake& intake;
+    const ReadOptions& options;
+    std::string path;            ///< as the user is shown it; "-" is standard input
+    std::string partition;       ///< Origin::partition; empty: a stream, which has no positions
+    bool is_one_of_several;      ///< the records must name their file
+    std::function<bool()> push;  ///< Intake::push() with a checkpoint that includes position()
   };
+  /// What becomes of a last record without a line end.
+  enum class LastRecord { take, take_if_valid, leave };
 
-  /// @param mark where the bytes start; it is advanced past each record. Null: a stream, which has no positions
-  RecordReader(core::Intake& intake, Format format, Mark* mark);
+  RecordReader(const OpenFile& file, Context context);
 
-  bool started() const { return lines_.has_value(); }
-  /// @param head the first bytes of the file, which hold the CSV header
-  core::Result<void> start(std::string_view head, TextForm form);
-  /// Adds the complete records and pushes full batches. @param bytes empty: the input has ended, so the last line needs no line end
-  core::Result<void> feed(std::string_view bytes);
-  /// Pushes the open batch, if it has records.
-  void push();
+  /// @return false if the content before the position has changed
+  core::Result<bool> resume(const Position& saved);
+  /// Reads without blocking. @return whether there was more
+  core::Result<bool> fill();
+  /// Adds the complete records among what was read, and pushes full batches.
+  /// @return invalid_argument if the text cannot be read at all, or if its last record is left for later
+  core::Result<void> parse(More more, LastRecord last = LastRecord::take);
+
+  Position position() { return long_line_ ? long_line_->position : buffer_.position(); }
+  bool has_unparsed() const { return !buffer_.text().empty() || long_line_; }
+  const ByteInput& input() const { return buffer_.input(); }
+  void shrink() { buffer_.shrink(); }
 
  private:
-  core::Result<void> add_lines(bool ended);
-  /// Applies the charset and the CSV format. @return false: the row continues in the next line
-  core::Result<bool> convert(std::string_view& line);
-  void add(std::string_view value);
-  void update_mark();
+  /// A line beyond the size limit, while it is being skipped.
+  struct LongLine {
+    Position position;
+    std::string start;
+  };
+  core::Result<void> start(More more);
+  core::Result<void> parse_records(More more, LastRecord last);
+  /// @return whether its end was found
+  core::Result<bool> skip_long_line(More more);
+  void add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line);
+  void notice(std::string_view text) const;
+  /// @param line 0: the error concerns the whole file
+  core::Error about(core::Error error, std::uint64_t line = 0) const;
 
-  core::Intake& intake_;
+  const OpenFile& file_;
+  const Context context_;
   const Format format_;
-  Mark* const mark_;
-  const std::string partition_;
-  std::optional<LineCutter> lines_;
-  CsvReader rows_;
-  std::int64_t record_begin_;
-  std::int64_t last_end_ = 0;
-  std::string_view last_raw_;  ///< the last record's line, until update_mark()
-  bool needs_dedup_keys_, has_unpushed_ = false, stopped_ = false;
-  std::string converted_, dedup_key_, headers_;
+  TextBuffer buffer_;
+  ParserChoice choice_;
+  std::int64_t record_begin_ = 0;
+  std::optional<LongLine> long_line_;
+  bool needs_dedup_keys_ = false, refused_ = false;
+  std::string dedup_key_, headers_;
 };
 
 }  // namespace flexi::connectors::file

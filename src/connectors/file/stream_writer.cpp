@@ -18,6 +18,10 @@ StreamWriter::StreamWriter(OpenFile stream, std::string name, LineEncoder encode
   if (::fstat(stream_.fd(), &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode))) write_flags_ = RWF_NOWAIT;
 }
 
+StreamWriter::~StreamWriter() {
+  if (auto trailer = encoder_.trailer(); started_ && interrupted_rest_.empty()) (void)write(trailer);
+}
+
 core::Result<void> StreamWriter::deliver(std::span<core::Outgoing> records) {
   text_ = interrupted_rest_;
   std::vector<std::size_t> ends;

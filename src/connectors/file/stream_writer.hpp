@@ -15,6 +15,11 @@ namespace flexi::connectors::file {
 class StreamWriter {
  public:
   StreamWriter(OpenFile stream, std::string name, LineEncoder encoder);
+  ~StreamWriter();
+  StreamWriter(const StreamWriter&) = delete;
+  StreamWriter& operator=(const StreamWriter&) = delete;
+
+  std::uint64_t escaped_cells() const { return encoder_.table.escaped_cells; }
   /// As Destination::deliver().
   core::Result<void> deliver(std::span<core::Outgoing> records);
 

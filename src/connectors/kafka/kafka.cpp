@@ -3,6 +3,14 @@
 
 namespace flexi::connectors::kafka {
 
-const Connector kConnector{.schemes = {"kafka", "kafkas"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{
+    .schemes = {"kafka", "kafkas"},
+    .source = make_source,
+    .destination = make_destination,
+    .position = Connector::Position::reader_group,
+    .can_peek = true,
+    .summary = "Records of a Kafka topic",
+    .example = "kafka://host:9092/topic",
+    .guarantees = "Order is kept per key. Each message is stored once."};
 
 }  // namespace flexi::connectors::kafka

@@ -29,14 +29,14 @@ constexpr std::chrono::milliseconds kCommitInterval{250}, kTopicCheckInterval{5'
 class GroupMember {
  public:
   /// @param latest_below partitions with a lower number start at their end if the group has no offset for them; kept from run to run
-  GroupMember(const Address& address, core::Intake& intake, std::int32_t& latest_below)
-      : intake_(intake), latest_below_(latest_below), consumer_(address), client_(consumer_.client()), group_(client_) {}
+  /// @param peek it reads all partitions from the group's offsets, but neither joins the group nor commits
+  GroupMember(const Address& address, core::Intake& intake, std::int32_t& latest_below, bool peek)
+      : intake_(intake), latest_below_(latest_below), peek_(peek), consumer_(address), client_(consumer_.client()), group_(client_) {}
 
   Result<void> run() {
     FLEXI_TRY(consumer_.open({.rebalanced = [this](const auto* assigned) { on_rebalance(assigned); }}));
     FLEXI_TRY(wait_for_topic());
-    const auto subscription = client_.list_of({{RD_KAFKA_PARTITION_UA, RD_KAFKA_OFFSET_INVALID}});
-    if (auto code = rd_kafka_subscribe(client_.handle(), subscription.get())) return client_.error_of(code);
+    FLEXI_TRY(peek_ ? take_all_partitions() : subscribe());
     intake_.report_connected();
     auto result = read();
     release_partitions();
@@ -45,6 +45,19 @@ class GroupMember {
   }
 
  private:
+  Result<void> subscribe() {
+    const auto subscription = client_.list_of({{RD_KAFKA_PARTITION_UA, RD_KAFKA_OFFSET_INVALID}});
+    if (auto code = rd_kafka_subscribe(client_.handle(), subscription.get())) return client_.error_of(code);
+    return core::ok();
+  }
+
+  Result<void> take_all_partitions() {
+    FLEXI_TRY(const auto count, client_.partition_count(Clock::now() + kJoinTimeout));
+    Offsets all;
+    for (std::int32_t partition = 0; partition < count; ++partition) all.emplace(partition, RD_KAFKA_OFFSET_INVALID);
+    return take_partitions(all);
+  }
+
   Result<void> wait_for_topic() {
     for (const auto deadline = Clock::now() + kJoinTimeout;;) {
       const auto count = client_.partition_count(Clock::now() + kCommitInterval);
@@ -71,6 +84,7 @@ class GroupMember {
         FLEXI_TRY(wait_for_topic());
       }
       FLEXI_TRY(commit_if_due());
+      if (unread_ && unread_->empty()) intake_.report_caught_up();
     }
     return core::ok();
   }
@@ -105,6 +119,7 @@ class GroupMember {
 
   Result<void> on_event(const rd_kafka_message_t& event) {
     if (event.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      if (unread_) unread_->erase(event.partition);
       // Moves past transaction markers, which would count as lost records once retention removes them.
       if (event.offset > next_[event.partition]) advance(event.partition, event.offset, event.offset);
       return core::ok();
@@ -117,6 +132,7 @@ class GroupMember {
   void advance(std::int32_t partition, std::int64_t reached, std::int64_t next) {
     const auto expected = std::exchange(next_[partition], next);
     advanced_[partition] = next;
+    if (const auto end = unread_ ? unread_->find(partition) : Offsets::iterator(); unread_ && end != unread_->end() && next >= end->second) unread_->erase(end);
     if (reached <= expected) return;
     // Compaction and transactions leave gaps too, but do not move the start of the log.
     std::int64_t start = 0, end = 0;
@@ -127,7 +143,7 @@ class GroupMember {
                             std::to_string(partition) + ": raise the topic's retention");
   }
 
-  std::size_t unacknowledged() const { return added_ - group_.acknowledged_count(); }
+  std::size_t unacknowledged() const { return peek_ ? 0 : added_ - group_.acknowledged_count(); }
 
   Result<void> commit_if_due() {
     const bool urgent = unacknowledged() >= core::Intake::kMaxUnacknowledged * 3 / 4;
@@ -139,6 +155,7 @@ class GroupMember {
   }
 
   Result<void> commit() {
+    if (peek_) return group_.release(), core::ok();
     auto result = group_.commit(intake_.committed_count(), Clock::now() + kGroupTimeout);
     committed_at_ = Clock::now();
     if (!result && result.error().kind == core::ErrorKind::not_found) {
@@ -150,6 +167,7 @@ class GroupMember {
 
   void on_rebalance(const rd_kafka_topic_partition_list_t* assigned) {
     revoked_ = !assigned;
+    unread_.reset();
     assignment_.reset();
     if (assigned) {
       assignment_.emplace();
@@ -183,6 +201,10 @@ class GroupMember {
     committed_at_ = {};
     start.merge(stored);
     next_ = std::move(start);
+    if (intake_.is_draining()) {
+      FLEXI_TRY(unread_, client_.offsets_at(next_, RD_KAFKA_OFFSET_END, deadline));
+      std::erase_if(*unread_, [this](auto& end) { return next_[end.first] == end.second; });
+    }
     return consumer_.assign(next_);
   }
 
@@ -196,6 +218,7 @@ class GroupMember {
 
   core::Intake& intake_;
   std::int32_t& latest_below_;
+  const bool peek_;
   Consumer consumer_;
   Client& client_;
   GroupOffsets group_;
@@ -203,6 +226,7 @@ class GroupMember {
   bool revoked_ = false;
   Offsets next_;      ///< the next offset to read in each assigned partition
   Offsets advanced_;  ///< the entries of `next_` that the open batch has changed
+  std::optional<Offsets> unread_;  ///< while draining: the end of each assigned partition that has not been reached
   std::uint64_t added_ = 0;
   Clock::time_point committed_at_{};
   bool needs_dedup_keys_ = false;
@@ -211,10 +235,11 @@ class GroupMember {
 
 class KafkaSource final : public core::Source {
  public:
-  KafkaSource(Address address, bool from_end) : address_(std::move(address)), latest_below_(from_end ? std::numeric_limits<std::int32_t>::max() : 0) {}
+  KafkaSource(Address address, std::string_view begin, bool peek)
+      : address_(std::move(address)), peek_(peek), latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {}
 
   Result<void> run(core::Intake& intake) override {
-    auto result = GroupMember(address_, intake, latest_below_).run();
+    auto result = GroupMember(address_, intake, latest_below_, peek_).run();
     if (intake.stopping()) return core::ok();
     return result;
   }
@@ -223,6 +248,7 @@ class KafkaSource final : public core::Source {
 
  private:
   const Address address_;
+  const bool peek_;
   std::int32_t latest_below_;
 };
 
@@ -238,7 +264,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   address = address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
   // librdkafka retries a commit for a deleted topic twice. The retries must not reach a new topic of the same name.
   address = address.with_defaults({{"retry.backoff.ms", "2"}});
-  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), begin == "latest"));
+  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), begin, from.peek));
 }
 
 }  // namespace flexi::connectors::kafka

@@ -199,7 +199,7 @@ bool Connection::wait_for_bytes(milliseconds patience) const {
 }
 
 Result<void> Connection::read(milliseconds patience) {
-  for (int count = 0; count < kMostPacketsAtOnce && wait_for_bytes(count == 0 ? patience : milliseconds(0)); ++count) {
+  for (int count = 0; count < kMostPacketsAtOnce && listener_.wants_packets() && wait_for_bytes(count == 0 ? patience : milliseconds(0)); ++count) {
     errno = 0;  // the library looks at it after what went well, too
     FLEXI_TRY(check(mosquitto_loop_read(client_.get(), 1)));
   }

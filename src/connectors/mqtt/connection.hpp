@@ -22,6 +22,8 @@ class Listener {
   virtual void on_connected(bool /*session_present*/) {}
   virtual void on_subscribed(int /*granted_qos*/) {}
   virtual void on_message(const mosquitto_message& /*message*/, const mosquitto_property* /*properties*/) {}
+  /// False: read() returns before the next packet, whose acknowledgement would otherwise be queued.
+  virtual bool wants_packets() const { return true; }
   /// The server has accepted or refused a published message.
   virtual void on_published(int /*packet_id*/, int /*reason*/) {}
 };

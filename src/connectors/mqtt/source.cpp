@@ -20,7 +20,7 @@ using Clock = Connection::Clock;
 
 namespace {
 
-constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250};
+constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kSilenceWhenDrained{1'000};
 constexpr std::string_view kNoSession = "-";
 
 struct SourceOptions : CommonOptions {
@@ -42,7 +42,7 @@ class Subscriber final : private Listener {
   Result<void> run(std::chrono::seconds session_expiry) {
     FLEXI_TRY(const auto connection, Connection::open(server_, session_expiry, *this, Clock::now() + kOpenTimeout));
     FLEXI_TRY(connection->subscribe());
-    while (commit()) {
+    for (int idle_reads = 0; commit();) {
       FLEXI_TRY(connection->write());
       if (intake_.stopping()) break;
       idle_ = true;
@@ -51,11 +51,16 @@ class Subscriber final : private Listener {
         return received;
       }
       if (idle_) finish_retained();
+      // MQTT cannot tell how many messages are waiting.
+      idle_reads = idle_ && subscribed_ ? idle_reads + 1 : 0;
+      if (idle_reads * kIdleWait >= kSilenceWhenDrained) intake_.report_caught_up();
     }
     return core::ok();
   }
 
  private:
+  bool wants_packets() const override { return !intake_.stopping(); }
+
   void on_connected(bool session_present) override {
     if (intake_.checkpoint() != subscription_) return;
     has_retained_ = session_present;

@@ -136,7 +136,8 @@ Result<StreamInfo> JetStreamApi::stream_info(const std::string& stream) {
       .free_messages =
           std::min(free("/config/max_msgs", "/state/messages"), limits_subjects ? free("/config/max_msgs_per_subject", "/state/messages") : kUnlimited),
       .free_bytes = free("/config/max_bytes", "/state/bytes"),
-      .keeps_history = text_at(reply, "/config/retention") == "limits" && number_at(reply, "/config/max_msgs_per_subject") == 0};
+      .keeps_history = text_at(reply, "/config/retention") == "limits" && number_at(reply, "/config/max_msgs_per_subject") == 0,
+      .ignores_consumers = text_at(reply, "/config/retention") == "limits"};
 }
 
 Result<ConsumerInfo> JetStreamApi::consumer_info(const std::string& stream, const std::string& name) {
@@ -159,6 +160,11 @@ Result<ConsumerInfo> JetStreamApi::open_consumer(const std::string& stream, cons
   if (consumer || consumer.error().kind != core::ErrorKind::invalid_argument) return consumer;
   config.erase("max_ack_pending");  // the default respects the limits of the server, the account and the stream
   return save(config);
+}
+
+Result<ConsumerInfo> JetStreamApi::create_viewer(const std::string& stream, std::string_view deliver_policy) {
+  const json::object config{{"filter_subject", server_.subject}, {"deliver_policy", deliver_policy}, {"ack_policy", "explicit"}, {"ack_wait", kAckWait.count()}};
+  return consumer_of(call_api(client_, "CONSUMER.CREATE." + stream, {{"stream_name", stream}, {"config", config}}, deadline_));
 }
 
 Result<ConsumerInfo> JetStreamApi::create_scanner(const std::string& stream, const ScanStart& start) {

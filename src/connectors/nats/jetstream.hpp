@@ -26,6 +26,7 @@ struct StreamInfo {
   std::uint64_t free_messages = kUnlimited, free_bytes = kUnlimited;  ///< until it refuses new messages (`discard: new`)
   bool keeps_history = false;                                         ///< neither an acknowledgement nor a newer message of the subject removes a message
 
+  bool ignores_consumers = false;                                     ///< its retention is by limits alone
   bool can_fill_up() const { return free_messages != kUnlimited || free_bytes != kUnlimited; }
 };
 
@@ -61,6 +62,8 @@ class JetStreamApi {
   core::Result<ConsumerInfo> consumer_info(const std::string& stream, const std::string& name);
   /// Creates the durable pull consumer unless it exists. @param deliver_policy "all" or "new"
   core::Result<ConsumerInfo> open_consumer(const std::string& stream, const std::string& name, std::string_view deliver_policy);
+  /// A pull consumer, which the server removes once it is idle.
+  core::Result<ConsumerInfo> create_viewer(const std::string& stream, std::string_view deliver_policy);
   /// A pull consumer of headers, which the server removes once it is idle.
   core::Result<ConsumerInfo> create_scanner(const std::string& stream, const ScanStart& start);
 

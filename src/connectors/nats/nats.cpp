@@ -15,6 +15,15 @@ std::string warning(const drivers::Endpoint& endpoint) {
 
 }  // namespace
 
-const Connector kConnector{.schemes = {"nats", "natss"}, .source = make_source, .destination = make_destination, .warning = warning};
+const Connector kConnector{
+    .schemes = {"nats", "natss"},
+    .source = make_source,
+    .destination = make_destination,
+    .warning = warning,
+    .position = Connector::Position::reader_group,
+    .can_peek = true,
+    .summary = "Messages of a NATS subject, with or without JetStream",
+    .example = "nats://host:4222/subject",
+    .guarantees = "Order is kept. With JetStream, each message is stored once; with core NATS, messages may be missed or repeated."};
 
 }  // namespace flexi::connectors::nats

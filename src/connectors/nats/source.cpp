@@ -16,6 +16,7 @@ constexpr std::chrono::milliseconds kSetupTimeout{5'000}, kStopCheckInterval{250
 
 struct SourceOptions : drivers::nats::CommonOptions {
   std::string group, begin = "earliest";
+  bool peek = false;  ///< Endpoint::peek
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
@@ -54,6 +55,7 @@ class NatsSource final : public core::Source {
     JetStreamApi api(client, Clock::now() + kSetupTimeout);
     FLEXI_TRY(stream_, api.find_stream(stream_));
     if (stream_.empty()) return read_core(client, intake);
+    if (options_.peek) return peek(client, api, intake);
 
     FLEXI_TRY(const auto stream, api.stream_info(stream_));
     // All of a stream that was created after the checkpoint is new.
@@ -66,6 +68,16 @@ class NatsSource final : public core::Source {
     if (ownership_ == Ownership::own || !intake.checkpoint().empty()) {
       FLEXI_TRY(await_redelivery(client, intake, stream, consumer, ownership_));
     }
+    return StreamReader(client, intake, stream, std::move(consumer)).run();
+  }
+
+  /// Reads through a temporary consumer. Streams that remove what their consumers have read are refused.
+  Result<void> peek(Client& client, JetStreamApi& api, core::Intake& intake) const {
+    FLEXI_TRY(const auto stream, api.stream_info(stream_));
+    if (!stream.ignores_consumers)
+      return core::invalid_argument(server_.name + ": its stream removes messages once they are consumed, so it cannot be peeked without side effects");
+    FLEXI_TRY(auto consumer, api.create_viewer(stream_, options_.begin == "latest" ? "new" : "all"));
+    intake.report_connected();
     return StreamReader(client, intake, stream, std::move(consumer)).run();
   }
 
@@ -82,6 +94,7 @@ class NatsSource final : public core::Source {
         if (frame.subscription == subscription && !intake.add(decoder.decode(frame), {})) break;
       }
       const auto alive = next ? client.keep_alive() : next.error();
+      if (subscribed && next && !next.value()) intake.report_caught_up();
       if (!intake.push() || alive) continue;
       if (subscribed) intake.report_lost(0, "the connection failed, and core NATS does not keep messages for disconnected or slow subscribers");
       return alive;
@@ -104,6 +117,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   if (!drivers::nats::is_valid_name(options.group)) return from.wrong("option group must be a name without dots, spaces, slashes and wildcards");
   const auto ownership = options.group.empty() ? Ownership::own : Ownership::shared;
   if (options.group.empty()) options.group = default_group(from.reader, from.path);
+  if (from.peek) options.peek = true, options.group.clear();
   return std::unique_ptr<core::Source>(std::make_unique<NatsSource>(std::move(server), std::move(options), ownership));
 }
 

@@ -146,6 +146,10 @@ Result<void> StreamReader::on_status(Pull& pull, std::string_view status) {
   const bool can_fit = pull.remaining < pull.requested || consumer_.max_pull_bytes > client_.max_message_bytes();
   const bool ended = status.starts_with("404") || status.starts_with("408") || (status.starts_with("409 Message Size Exceeds MaxBytes") && can_fit);
   if (!ended) return client_.failure("the consumer " + consumer_.name + (status == "503" ? " is not available" : " answered " + std::string(status)));
+  // A pull also expires while the consumer waits for acknowledgements.
+  const bool found_nothing = !status.starts_with("409") && pull.remaining == pull.requested && added_ == acknowledged_;
+  empty_pulls_ = found_nothing ? empty_pulls_ + 1 : 0;
+  if (empty_pulls_ > (last_.remaining == 0 ? 0 : 2 * kConcurrentPulls)) intake_.report_caught_up();  // other members may have taken the rest
   pull.remaining = 0;
   return core::ok();
 }

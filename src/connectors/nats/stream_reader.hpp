@@ -57,7 +57,7 @@ class StreamReader {
   MessageDecoder decoder_;
   std::vector<Pull> pulls_;
   std::uint64_t pull_size_;  ///< adapts to the size of the messages
-  std::size_t unanswered_pulls_ = 0;
+  std::size_t unanswered_pulls_ = 0, empty_pulls_ = 0;
 
   std::uint64_t added_ = 0, pushed_ = 0, acknowledged_ = 0;
   std::uint64_t open_bytes_ = 0, lost_ = 0;

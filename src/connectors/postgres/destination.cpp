@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The table's unique id column is the only delivery state: after a crash or an unknown outcome, records are simply inserted again.
+// The delivery state is in the database: a unique id column, an upsert key or a cursor row. After a crash or an unknown outcome, records are simply
+// written again.
 // Records are committed in order. A refused record aborts its transaction and is found by halving the batch.
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "connectors/postgres/inserter.hpp"
 #include "connectors/postgres/postgres.hpp"
@@ -19,16 +21,6 @@ constexpr std::chrono::milliseconds kTimeSlice{1'000};
 /// The server gives up first, so that abandoned statements do not pile up behind a lock.
 constexpr std::chrono::milliseconds kServerTimeout = Inserter::kStatementTimeout - std::chrono::milliseconds(250);
 
-struct WriteOptions {
-  TargetColumns columns{};
-  TableAddress::Tls tls{};
-  void describe(runtime::OptionVisitor& v) {
-    v.field("id", columns.id, "The unique text column that keeps a message from being stored twice", {.never_empty = true});
-    v.field("payload", columns.payload, "The column for the message; without it, the message's fields go into the columns of the same names");
-    tls.describe(v);
-  }
-};
-
 /// Triggers can raise any code, so the list names the classes that concern the connection, the server or the schema.
 bool concerns_one_record(std::string_view sqlstate) {
   constexpr std::array kOthers{"", "08", "0A", "25", "26", "28", "3D", "3F", "40", "42", "53", "55", "57", "58", "72", "F0", "HV", "XX"};
@@ -38,21 +30,22 @@ bool concerns_one_record(std::string_view sqlstate) {
 
 class TableDestination final : public core::Destination {
  public:
-  TableDestination(TableAddress address, TargetColumns columns) : address_(std::move(address)), columns_(std::move(columns)) {}
+  TableDestination(TableAddress address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     auto result = open();
+    if (result) result = load_cursor(delivery.writer);
     if (result) result = store(delivery.records);
     else result.error().sent = core::Sent::no;
     if (result) return result;
-    table_ = {};
+    close();
     result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
 
   Result<std::string> probe() override {
     const auto opened = open();
-    table_ = {};
+    close();
     if (!opened) return opened.error();
     return std::string();
   }
@@ -61,47 +54,86 @@ class TableDestination final : public core::Destination {
   using Clock = std::chrono::steady_clock;
 
   Result<void> open() {
-    if (table_.connection && table_.connection->is_alive()) return core::ok();
+    if (inserter_ && table_.connection->is_alive()) return core::ok();
+    close();
     FLEXI_TRY(table_, Table::open(address_));
     if (auto set = table_.connection->set_statement_timeout(kServerTimeout); !set) return about(address_, std::move(set).error());
-    return inserter_.check_table();
+    return prepare();
+  }
+
+  Result<void> prepare() {
+    inserter_.reset();
+    FLEXI_TRY(auto target, Target::of(table_, address_, options_));
+    return inserter_.emplace(address_, options_, table_, std::move(target)).check_table();
+  }
+
+  void close() {
+    inserter_.reset();
+    cursor_.reset();
+    table_ = {};
+  }
+
+  Result<void> load_cursor(std::string_view writer) {
+    if (!inserter_->target().needs_cursor() || (cursor_ && cursor_->writer() == writer)) return core::ok();
+    if (writer.empty())
+      return core::unavailable(address_.name + ": without a journal, the table needs ?upsert= or a column for the messages' ids. This would do: ALTER TABLE " +
+                               address_.table + " ADD COLUMN \"message_id\" text UNIQUE");
+    auto cursor = CursorRow::load(table_, writer);
+    if (!cursor) return about(address_, std::move(cursor).error());
+    cursor_ = std::move(cursor).value();
+    return core::ok();
+  }
+
+  /// The record may fit a column that was added or altered since we connected. Values that a type or constraint refuses come in thousands.
+  Result<bool> describe_again(const core::Error& error, bool described) {
+    if (described || (error.kind != core::ErrorKind::not_found && Clock::now() < described_at_ + kTimeSlice)) return false;
+    described_at_ = Clock::now();
+    const bool needed_cursor = inserter_->target().needs_cursor();
+    inserter_.reset();
+    FLEXI_TRY(table_.describe(address_));
+    FLEXI_TRY(prepare());
+    if (inserter_->target().needs_cursor() != needed_cursor) return core::unavailable(address_.name + ": its column for message ids has changed");
+    return true;
   }
 
   Result<void> store(std::span<core::Outgoing> records) {
     const auto deadline = Clock::now() + kTimeSlice;
-    bool described = false;
-    for (auto rest = records; !rest.empty() && (rest.size() == records.size() || Clock::now() < deadline);) {
+    auto rest = records;
+    for (; cursor_ && !rest.empty() && cursor_->covers(rest.front()); rest = rest.subspan(1)) rest.front().stored = true;
+    for (bool described = false; !rest.empty() && (rest.size() == records.size() || Clock::now() < deadline);) {
       const auto part = rest.first(std::min(rest.size(), transaction_records_));
       const auto start = Clock::now();
-      auto inserted = inserter_.insert(part);
+      auto inserted = inserter_->insert(part, cursor_ ? &*cursor_ : nullptr);
       const bool slow = Clock::now() - start > kTimeSlice;
       if (inserted) {
         for (auto& outgoing : part.first(inserted.value())) outgoing.stored = true;
         rest = rest.subspan(inserted.value());
         if (!slow) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
-      } else if (!concerns_one_record(inserter_.sqlstate())) {
+        continue;
+      }
+      if (!concerns_one_record(inserter_->sqlstate())) {
         if (slow) transaction_records_ = part.size() / 16 + 1;
         return inserted.error();
-      } else if (!std::exchange(described, true)) {
-        // The record may fit a column that was added or altered since we connected.
-        FLEXI_TRY(table_.describe(address_));
-        FLEXI_TRY(inserter_.check_table());
-        transaction_records_ = (part.size() + 1) / 2;
-      } else if (part.size() > 1) {
-        transaction_records_ = part.size() / 2;
-      } else {
-        if (inserted.error().kind == core::ErrorKind::internal) inserted.error().kind = core::ErrorKind::invalid_argument;
-        rest.front().reject(std::move(inserted).error());
-        rest = rest.subspan(1);
       }
+      FLEXI_TRY(const bool fresh, describe_again(inserted.error(), described));
+      described |= fresh;
+      if (fresh || (part.size() > 1 && !inserter_->has_refused_first())) {
+        if (!fresh) transaction_records_ = part.size() / 2;
+        continue;
+      }
+      rest.front().reject(inserter_->rejection(std::move(inserted).error()));
+      rest = rest.subspan(1);
+      if (cursor_) break;  // the rejection is committed before the cursor passes it
     }
     return core::ok();
   }
 
   const TableAddress address_;
-  const TargetColumns columns_;
+  const WriteOptions options_;
   Table table_;
-  Inserter inserter_{address_, columns_, table_};
+  std::optional<Inserter> inserter_;
+  std::optional<CursorRow> cursor_;
+  Clock::time_point described_at_{};
   std::size_t transaction_records_ = 1024;
 };
 
@@ -111,7 +143,8 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
-  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options.columns)));
+  if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
+  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options)));
 }
 
 }  // namespace flexi::connectors::postgres

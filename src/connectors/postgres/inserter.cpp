@@ -3,49 +3,61 @@
 
 #include <algorithm>
 #include <boost/endian/conversion.hpp>
+#include <unordered_set>
 
-#include "drivers/wire/content.hpp"
-#include "runtime/text/json.hpp"
+#include "connectors/postgres/refusal.hpp"
+#include "connectors/postgres/statements.hpp"
+#include "core/bytes.hpp"
 
 namespace flexi::connectors::postgres {
 
-using core::Outgoing;
 using core::Result;
 using pg::quoted_name;
 
 namespace {
 
-constexpr std::size_t kIdLength = 32;
 constexpr std::size_t kMinCopyRecords = 64;  ///< COPY costs an additional round trip
 constexpr std::uint32_t kByteaOid = 17, kTextOid = 25, kNullLength = 0xffff'ffff;
 constexpr std::chrono::seconds kMaxTransactionTime{1};
+constexpr std::string_view kUniqueViolation = "23505", kDataException = "22000";
 
 void append_int32(std::string& out, std::size_t number) {
   const auto big = boost::endian::native_to_big(static_cast<std::uint32_t>(number));
   out.append(reinterpret_cast<const char*>(&big), sizeof big);
 }
 
-/// A one-dimensional array in the binary format: dimensions, flags, element type, length, lower bound, and the sized elements.
-pg::Value binary_array(std::span<const Outgoing> records, std::uint32_t element_oid, auto element_of) {
-  pg::Value array{.binary = true};
-  for (auto number : std::initializer_list<std::size_t>{1, 0, element_oid, records.size(), 1}) append_int32(array.bytes, number);
-  for (auto& outgoing : records) {
-    const std::optional element = element_of(outgoing);
-    append_int32(array.bytes, element ? element->size() : kNullLength);
-    if (element) array.bytes += *element;
+/// One array for each column, in the binary format: dimensions, flags, element type, length, lower bound, and the sized elements.
+class ColumnArrays {
+ public:
+  ColumnArrays(Columns columns, const Target& target) {
+    for (const auto* column : columns) {
+      auto& array = arrays_.emplace_back(pg::Value{.binary = true});
+      for (auto number : {1U, 0U, is_raw(column, target) ? kByteaOid : kTextOid, 0U, 1U}) append_int32(array.bytes, number);
+    }
   }
-  return array;
-}
 
-std::string_view raw_value(const Outgoing& outgoing) { return outgoing.record.value_bytes(); }
-std::optional<std::string_view> nullable_value(const Outgoing& outgoing) { return outgoing.record.value; }
-std::string json_value(const Outgoing& outgoing) { return drivers::wire::payload_of(outgoing.record).text; }
+  void add(const Row& row) {
+    constexpr std::size_t kLengthAt = 12;
+    ++rows_;
+    for (std::size_t i = 0; i < arrays_.size(); ++i) {
+      auto& bytes = arrays_[i].bytes;
+      append_int32(bytes, row.cells[i] ? row.cells[i]->size() : kNullLength);
+      bytes += row.cells[i].value_or("");
+      boost::endian::store_big_u32(reinterpret_cast<unsigned char*>(bytes.data()) + kLengthAt, rows_);
+    }
+  }
+  const std::vector<pg::Value>& values() const { return arrays_; }
 
-std::vector<pg::Value> parameters(std::span<const Outgoing> records, std::uint32_t value_oid, auto value_of) {
-  std::vector<pg::Value> values;
-  values.push_back(binary_array(records, kTextOid, [](const Outgoing& outgoing) { return outgoing.id; }));
-  values.push_back(binary_array(records, value_oid, value_of));
-  return values;
+ private:
+  std::vector<pg::Value> arrays_;
+  std::uint32_t rows_ = 0;
+};
+
+std::string key_of(const Row& row, const Target& target) {
+  std::string key;
+  for (std::size_t i = 0; i < row.columns.size(); ++i)
+    if (std::ranges::count(target.key, row.columns[i]) > 0) core::append_sized(key, row.cells[i].value_or(""));
+  return key;
 }
 
 /// Appends a field in COPY's text format.
@@ -66,125 +78,97 @@ void append_copy_field(std::string& out, std::string_view text, char terminator)
 }  // namespace
 
 Result<void> Inserter::check_table() {
-  const auto* id = table_.find(names_.id);
-  const auto name = quoted_name(names_.id);
-  const auto alter = ". This would do: ALTER TABLE " + address_.table;
-  if (!id) return core::unavailable(address_.name + ": the table has no column for the messages' ids" + alter + " ADD COLUMN " + name + " text UNIQUE");
-  const bool holds_text = (id->is_string && id->base_type != "name" && id->base_type != "\"char\"") || id->base_type == "uuid" || id->base_type == "bytea";
-  if (!holds_text || (id->max_length != 0 && id->max_length < kIdLength))
-    return core::unavailable(address_.name + ": the column " + name + " is " + id->declared_type + ", which cannot hold ids of 32 or more characters" + alter +
-                             " ALTER COLUMN " + name + " TYPE text");
-  if (const auto* payload = table_.find(names_.payload); payload && payload->is_generated)
-    return core::unavailable(address_.name + ": the column " + quoted_name(names_.payload) + " is GENERATED ALWAYS: name another with ?payload=");
+  const auto columns = !target_.key.empty() ? target_.key : std::vector{target_.id};
   // Planning finds a missing unique index or privilege, and fires no trigger.
-  FLEXI_TRY(execute("EXPLAIN " + statement("", "", "text"), parameters({}, kTextOid, raw_value)));
+  const auto sql = target_.needs_cursor() ? "INSERT INTO " + address_.table + " DEFAULT VALUES" : insert_statement(address_, target_, columns, false);
+  FLEXI_TRY(execute("EXPLAIN " + sql, target_.needs_cursor() ? std::vector<pg::Value>() : ColumnArrays(columns, target_).values()));
   return core::ok();
 }
 
-Result<std::size_t> Inserter::insert(std::span<const Outgoing> records) {
-  const auto* payload = table_.find(names_.payload);
-  return payload ? insert_payloads(records, *payload) : insert_fields(records);
-}
-
-Result<std::size_t> Inserter::insert_payloads(std::span<const Outgoing> records, const Column& payload) {
-  const bool binary = payload.base_type == "bytea";
-  // COPY is faster than ON CONFLICT, but one known id aborts it.
-  if (records.size() >= kMinCopyRecords && !expects_duplicates_ && !binary && table_.stores_rows() && !table_.has_row_security) {
-    const auto copied = copy_payloads(records);
-    if (copied) return records.size();
-    if (sqlstate_ != "23505") return copied.error();
+Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
+  for (;;) {
+    const auto converted = converter_.convert(records.front());
+    refused_first_ = !converted;
+    if (!converted) return sqlstate_ = kDataException, converted.error();
+    const bool in_transaction = records.size() > 1 || cursor, copies = !expects_duplicates_;
+    if (in_transaction) {
+      FLEXI_TRY(execute("BEGIN"));
+    }
+    auto inserted = insert_runs(records, cursor);
+    if (in_transaction && !table_.connection->is_broken()) {
+      FLEXI_TRY(execute(inserted ? "COMMIT" : "ROLLBACK"));
+    }
+    // COPY is faster than ON CONFLICT, but one known id or key aborts it.
+    if (inserted || sqlstate_ != kUniqueViolation || cursor || !copies || records.size() < kMinCopyRecords) return inserted;
+    expects_duplicates_ = true;
   }
-  const auto sql = statement(", " + quoted_name(names_.payload), ", given.value::" + payload.base_type, binary ? "bytea" : "text");
-  FLEXI_TRY(const auto rows, execute(sql, binary ? parameters(records, kByteaOid, nullable_value) : parameters(records, kTextOid, json_value)));
-  expects_duplicates_ = rows.touched() < std::ssize(records);
-  return records.size();
 }
 
-Result<void> Inserter::copy_payloads(std::span<const Outgoing> records) {
+Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* cursor) {
+  const auto deadline = std::chrono::steady_clock::now() + kMaxTransactionTime;
+  std::size_t count = 0;
+  do {
+    const auto rest = records.subspan(count);
+    FLEXI_TRY(const auto written, rest.size() >= kMinCopyRecords && may_copy() ? copy_run(rest) : insert_run(rest));
+    count += written;
+  } while (has_next_ && std::chrono::steady_clock::now() < deadline);
+  if (auto advanced = cursor ? cursor->advance(table_, records.first(count)) : core::ok(); !advanced) return explain(std::move(advanced).error());
+  return count;
+}
+
+bool Inserter::may_copy() const {
+  const auto needs_insert = [this](const Column* column) { return column->is_structured() || is_raw(column, target_); };
+  return !expects_duplicates_ && table_.stores_rows() && !table_.has_row_security && std::ranges::none_of(converter_.row().columns, needs_insert);
+}
+
+bool Inserter::convert_next(Records records, std::size_t index, const Row& like) {
+  has_next_ = index < records.size() && converter_.convert(records[index]);
+  return has_next_ && converter_.row().columns == like.columns && converter_.row().has_own_id == like.has_own_id;
+}
+
+Result<std::size_t> Inserter::copy_run(Records records) {
   constexpr std::size_t kChunkBytes = 64 * 1024;  // the server inserts one chunk while the next is encoded
-  auto next = records.begin();
+  const auto first = converter_.row();
+  std::size_t count = 0;
+  bool more = true;
   const auto next_chunk = [&]() -> std::string_view {
-    for (buffer_.clear(); next != records.end() && buffer_.size() < kChunkBytes; ++next) {
-      append_copy_field(buffer_, next->id, '\t');
-      append_copy_field(buffer_, json_value(*next), '\n');
+    for (buffer_.clear(); more && buffer_.size() < kChunkBytes; more = convert_next(records, ++count, first)) {
+      for (const auto& cell : converter_.row().cells) {
+        if (cell) append_copy_field(buffer_, *cell, '\t');
+        else buffer_ += "\\N\t";
+      }
+      buffer_.back() = '\n';
     }
     return buffer_;
   };
-  const auto sql = "COPY " + address_.table + " (" + quoted_name(names_.id) + ", " + quoted_name(names_.payload) + ") FROM STDIN";
-  if (auto copied = table_.connection->copy_in(sql, next_chunk, kStatementTimeout); !copied) return explain(std::move(copied).error());
-  return core::ok();
+  if (auto copied = table_.connection->copy_in(copy_statement(address_, first.columns), next_chunk, kStatementTimeout); !copied)
+    return explain(std::move(copied).error());
+  return count;
 }
 
-/// Each run of records with the same fields is one statement, so that absent fields get their defaults.
-Result<std::size_t> Inserter::insert_fields(std::span<const Outgoing> records) {
-  Fields fields, next_fields;
-  if (auto read = read_fields(raw_value(records.front()), fields); !read) {
-    sqlstate_ = "22000";  // data_exception
-    return read.error();
-  }
-  const auto deadline = std::chrono::steady_clock::now() + kMaxTransactionTime;
-  bool in_transaction = false;
-  std::size_t end = 0;
-  for (bool more = true; more; fields.swap(next_fields)) {
-    const auto begin = end;
-    do more = ++end < records.size() && read_fields(raw_value(records[end]), next_fields);
-    while (more && next_fields == fields);
-    if (more && !std::exchange(in_transaction, true)) {
-      FLEXI_TRY(execute("BEGIN"));
-    }
-    if (auto inserted = insert_run(records.subspan(begin, end - begin), fields); !inserted) {
-      if (in_transaction && !table_.connection->is_broken()) {
-        FLEXI_TRY(execute("ROLLBACK"));
-      }
-      return inserted.error();
-    }
-    more = more && std::chrono::steady_clock::now() < deadline;
-  }
-  if (in_transaction) {
-    FLEXI_TRY(execute("COMMIT"));
-  }
-  return end;
+Result<std::size_t> Inserter::insert_run(Records records) {
+  const auto first = converter_.row();
+  ColumnArrays arrays(first.columns, target_);
+  std::unordered_set<std::string> keys;  // one statement cannot update a row twice
+  const auto has_new_key = [&] { return target_.key.empty() || keys.insert(key_of(converter_.row(), target_)).second; };
+  std::size_t count = 0;
+  for (bool more = has_new_key(); more; more = convert_next(records, ++count, first) && has_new_key()) arrays.add(converter_.row());
+  FLEXI_TRY(const auto rows, execute(insert_statement(address_, target_, first.columns, first.has_own_id), arrays.values()));
+  if (!target_.key.empty()) return count;
+  expects_duplicates_ = target_.id && rows.touched() < static_cast<std::int64_t>(count);
+  if (!expects_duplicates_ || !first.has_own_id) return count;
+  // Our ids are unique, but a row's own may belong to another row, which must not pass for a duplicate.
+  FLEXI_TRY(const auto conflicts, execute(conflict_query(address_, target_, first.columns), arrays.values()));
+  if (conflicts.size() == 0) return count;
+  sqlstate_ = kDataException;
+  const auto id = static_cast<std::size_t>(std::ranges::find(first.columns, target_.id) - first.columns.begin());
+  FLEXI_TRY(converter_.convert(records.front()));
+  return core::invalid_argument(runtime::cell_problem(target_.id->name, converter_.row().cells[id].value_or(""), "belongs to a row with other values"));
 }
 
-Result<void> Inserter::insert_run(std::span<const Outgoing> records, const Fields& fields) {
-  std::string columns, values, definitions;
-  for (auto field : fields) {
-    const auto name = quoted_name(field);
-    columns += ", " + name;
-    values += ", fields." + name;
-    definitions += (definitions.empty() ? "" : ", ") + name + " " + table_.find(field)->declared_type;
-  }
-  const auto join = fields.empty() ? "" : " CROSS JOIN LATERAL jsonb_to_record(given.value::jsonb) AS fields(" + definitions + ")";
-  FLEXI_TRY(execute(statement(columns, values, "text", join), parameters(records, kTextOid, raw_value)));
-  return core::ok();
-}
-
-Result<void> Inserter::read_fields(std::string_view json, Fields& fields) {
-  buffer_.reserve(json.size() + simdjson::SIMDJSON_PADDING);
-  buffer_ = json;
-  simdjson::dom::object object;
-  const auto parse = [&] { return parser_.parse(buffer_).get(object) == simdjson::SUCCESS; };
-  if (!(parse() || (runtime::replace_large_numbers(buffer_) && parse())) || object.size() == 0)
-    return core::invalid_argument(address_.name + " has no column \"" + names_.payload + "\", so a message must be a JSON object with the fields of a row");
-  fields.clear();
-  for (auto [name, value] : object) {
-    const auto column = table_.columns.find(name);
-    if (column == table_.columns.end()) return core::invalid_argument(address_.name + " has no column \"" + std::string(name) + "\"");
-    if (column->second.is_generated)
-      return core::invalid_argument(address_.name + ": the column \"" + column->first + "\" is GENERATED ALWAYS, so a message must not have that field");
-    if (name != names_.id) fields.push_back(column->first);
-  }
-  std::sort(fields.begin(), fields.end());
-  fields.erase(std::unique(fields.begin(), fields.end()), fields.end());
-  return core::ok();
-}
-
-std::string Inserter::statement(std::string_view columns, std::string_view values, std::string_view value_type, std::string_view join) const {
-  const auto id = quoted_name(names_.id);
-  std::string sql = "INSERT INTO " + address_.table + " (" + id;
-  sql.append(columns).append(") SELECT given.id::" + table_.find(names_.id)->base_type).append(values);
-  sql.append(" FROM unnest($1::text[], $2::").append(value_type).append("[]) WITH ORDINALITY AS given(id, value, ordinal)").append(join);
-  return sql + " ORDER BY given.ordinal ON CONFLICT (" + id + ") DO NOTHING";
+core::Error Inserter::rejection(core::Error error) {
+  if (error.detail.empty()) return core::invalid_argument(error.message);
+  return describe_refusal(table_, target_, converter_.row(), sqlstate_, std::move(error));
 }
 
 Result<pg::Rows> Inserter::execute(const std::string& sql, const std::vector<pg::Value>& values) {
@@ -195,9 +179,18 @@ Result<pg::Rows> Inserter::execute(const std::string& sql, const std::vector<pg:
 
 core::Error Inserter::explain(core::Error error) {
   sqlstate_ = table_.connection->state();
-  const auto id = quoted_name(names_.id);
-  if (sqlstate_ == "42P10") error.message = "nothing keeps the messages' ids unique. This would do: CREATE UNIQUE INDEX ON " + address_.table + " (" + id + ")";
-  else if (sqlstate_ == "42501") error.message = "the role lacks a privilege: it needs INSERT and SELECT (" + id + ") on " + address_.table;
+  std::string unique = target_.key.empty() && target_.id ? quoted_name(target_.id->name) : "";
+  for (const auto* column : target_.key) unique += (unique.empty() ? "" : ", ") + quoted_name(column->name);
+  if (sqlstate_ == "42P10")
+    error.message = std::string(target_.key.empty() ? "nothing keeps the messages' ids unique" : "nothing keeps the upsert key unique") +
+                    ". This would do: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
+  else if (sqlstate_ == "42501")
+    error.message =
+        "the role lacks a privilege: it needs INSERT" +
+        (unique.empty()        ? ""
+         : target_.key.empty() ? " and SELECT (" + unique + ")"
+                               : ", UPDATE and SELECT") +
+        " on " + address_.table;
   else if (error.kind == core::ErrorKind::internal) error.message = "the database refuses the insert (SQLSTATE " + sqlstate_ + ")";
   return about(address_, std::move(error));
 }

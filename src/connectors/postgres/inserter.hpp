@@ -1,55 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <simdjson.h>
-
 #include <chrono>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "connectors/postgres/table.hpp"
-#include "core/destination.hpp"
+#include "connectors/postgres/cursor_row.hpp"
+#include "connectors/postgres/row_converter.hpp"
 
 namespace flexi::connectors::postgres {
 
-struct TargetColumns {
-  std::string id = "message_id", payload = "payload";
-};
-
-/// Inserts records into a table, skipping those whose id is already there.
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it
+/// Writes records into a table. Consecutive records with the same fields are one statement, so that absent fields get their defaults.
+/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not change meanwhile
 class Inserter {
  public:
   static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
 
-  Inserter(const TableAddress& address, const TargetColumns& names, Table& table) : address_(address), names_(names), table_(table) {}
+  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target)
+      : address_(address), table_(table), target_(std::move(target)), converter_(table, target_, options) {}
 
-  /// Verifies that the table can keep ids complete and unique, and that the role may insert.
+  const Target& target() const { return target_; }
+  /// Verifies that the ids or the key are unique in the table, and that the role may insert.
   core::Result<void> check_table();
-  /// Stores the first records, at least one, in one transaction. @return how many; after an error, none are known to be stored
-  core::Result<std::size_t> insert(std::span<const core::Outgoing> records);
+  /// Stores the first records, at least one, in one transaction.
+  /// @param cursor null unless the target needs one @return how many; after an error, none are known to be stored
+  core::Result<std::size_t> insert(std::span<const core::Outgoing> records, const CursorRow* cursor);
   /// The SQLSTATE of the last insert() that failed. Empty: the connection failed.
   const std::string& sqlstate() const { return sqlstate_; }
+  /// Whether that failure was certainly the first record's.
+  bool has_refused_first() const { return refused_first_; }
+  /// Why the last insert() refused its first record, with the column and the value where they can be found.
+  core::Error rejection(core::Error error);
 
  private:
-  using Fields = std::vector<std::string_view>;  ///< sorted keys of Table::columns
+  using Records = std::span<const core::Outgoing>;
 
-  core::Result<std::size_t> insert_payloads(std::span<const core::Outgoing> records, const Column& payload);
-  core::Result<void> copy_payloads(std::span<const core::Outgoing> records);
-  core::Result<std::size_t> insert_fields(std::span<const core::Outgoing> records);
-  core::Result<void> insert_run(std::span<const core::Outgoing> records, const Fields& fields);
-  core::Result<void> read_fields(std::string_view json, Fields& fields);
-  std::string statement(std::string_view columns, std::string_view values, std::string_view value_type, std::string_view join = {}) const;
+  core::Result<std::size_t> insert_runs(Records records, const CursorRow* cursor);
+  // These start with the converted row of the first record. They return how many records they have written, and leave the next one converted if they can.
+  core::Result<std::size_t> copy_run(Records records);
+  core::Result<std::size_t> insert_run(Records records);
+  /// @return whether the record at this index exists and has the given columns
+  bool convert_next(Records records, std::size_t index, const Row& like);
+  bool may_copy() const;
   core::Result<pg::Rows> execute(const std::string& sql, const std::vector<pg::Value>& values = {});
   core::Error explain(core::Error error);
 
   const TableAddress& address_;
-  const TargetColumns& names_;
   Table& table_;
+  const Target target_;
+  RowConverter converter_;
   std::string sqlstate_, buffer_;
-  bool expects_duplicates_ = false;
-  simdjson::dom::parser parser_;
+  bool has_next_ = false, refused_first_ = false, expects_duplicates_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

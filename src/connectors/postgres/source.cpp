@@ -52,7 +52,8 @@ class TableReader {
         FLEXI_TRY(follow_sequence(state));
         FLEXI_TRY(more, read_page());
       }
-      if (!more) {
+      if (!more && progress_.gaps().size() <= kMaxOpenGaps) intake_.report_caught_up();
+      if (!more && !intake_.stopping()) {
         FLEXI_TRY(outbox_.wait_for_notification(progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
       }
     }
@@ -120,11 +121,12 @@ class TableReader {
   Result<bool> read_page() {
     const auto add_row = [this](std::int64_t number, auto message) { add(number, message); };
     partition_ = std::to_string(progress_.table) + " " + std::to_string(progress_.restarts);
+    if (const auto capacity = intake_.capacity(); capacity > 0) page_limit_ = std::min(page_limit_, capacity);
     if (!progress_.gaps().empty()) {
       FLEXI_TRY(const auto writing, outbox_.writers());
       progress_.note_writers(writing);
       FLEXI_TRY(outbox_.read_gaps(progress_.gaps(), page_limit_, add_row));
-      if (end_page()) return true;
+      if (end_page() || intake_.stopping()) return true;
       // A replaced table yields no rows, which must not close the gaps.
       FLEXI_TRY(const auto state, outbox_.state());
       if (state.relation != outbox_.oid()) return true;
@@ -140,12 +142,12 @@ class TableReader {
     const bool full = page_rows_ >= page_limit_;
     push();
     if (page_rows_ > 0) page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
-    if (const auto capacity = intake_.capacity(); capacity > 0) page_limit_ = std::min(page_limit_, capacity);
     page_rows_ = page_bytes_ = 0;
     return full;
   }
 
   void add(std::int64_t number, std::optional<std::string_view> message) {
+    if (intake_.stopping()) return;
     if (number > progress_.last()) progress_.last_checksum = message_checksum(message);
     progress_.take(number);
     core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number)};

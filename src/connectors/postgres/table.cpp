@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/table.hpp"
 
+#include <algorithm>
+
 #include "drivers/postgres/errors.hpp"
+#include "runtime/text/search_terms.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -17,14 +20,15 @@ constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";  // 
 
 /// Follows domains down to their base types.
 constexpr const char* kDescribeColumns = R"(
-WITH RECURSIVE resolved(relation, name, declared, generated, type, modifier) AS (
+WITH RECURSIVE resolved(relation, name, declared, generated, is_identity, type, modifier) AS (
   SELECT attrelid, attname::text, format_type(atttypid, atttypmod),
-         to_jsonb(a) ->> 'attidentity' = 'a' OR to_jsonb(a) ->> 'attgenerated' <> '', atttypid, atttypmod
+         to_jsonb(a) ->> 'attidentity' = 'a' OR to_jsonb(a) ->> 'attgenerated' <> '', to_jsonb(a) ->> 'attidentity' <> '', atttypid, atttypmod
   FROM pg_attribute a WHERE attrelid = to_regclass($1::text) AND attnum > 0 AND NOT attisdropped
   UNION ALL
-  SELECT relation, name, declared, generated, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
+  SELECT relation, name, declared, generated, is_identity, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
 SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_type(type, -1),
-       CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory = 'S', generated
+       CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory::text, generated, is_identity,
+       (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace)
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
 
 /// Explains why the server refused a connection.
@@ -112,19 +116,35 @@ Result<void> Table::describe(const TableAddress& address) {
   oid = rows.integer(0, 0);
   kind = rows.text(0, 1).front();
   has_row_security = rows.integer(0, 2) != 0;
+  schema = rows.text(0, 10);
   columns.clear();
   for (int row = 0; row < rows.size(); ++row)
-    columns[std::string(rows.text(row, 3))] = {.declared_type = std::string(rows.text(row, 4)),
-                                               .base_type = std::string(rows.text(row, 5)),
-                                               .max_length = static_cast<std::size_t>(rows.integer(row, 6)),
-                                               .is_string = rows.integer(row, 7) != 0,
-                                               .is_generated = rows.integer(row, 8) != 0};
+    columns[std::string(rows.text(row, 3))] = {
+        .name = std::string(rows.text(row, 3)),
+        .declared_type = std::string(rows.text(row, 4)),
+        .base_type = std::string(rows.text(row, 5)),
+        .max_length = static_cast<std::size_t>(rows.integer(row, 6)),
+        .category = rows.text(row, 7).front(),
+        .is_generated = rows.integer(row, 8) != 0,
+        .is_identity = rows.integer(row, 9) != 0};
   return core::ok();
 }
 
 const Column* Table::find(std::string_view name) const {
   const auto found = columns.find(name);
   return found == columns.end() ? nullptr : &found->second;
+}
+
+const Column* Table::find_similar(std::string_view name) const {
+  if (const auto* exact = find(name)) return exact;
+  const auto simplified = [](std::string_view text) {
+    auto simple = runtime::folded(text);
+    std::ranges::replace_if(
+        simple, [](char c) { return c == ' ' || c == '-'; }, '_');
+    return simple;
+  };
+  const auto fits = [&, wanted = simplified(name)](auto& entry) { return simplified(entry.first) == wanted; };
+  return std::ranges::count_if(columns, fits) == 1 ? &std::ranges::find_if(columns, fits)->second : nullptr;
 }
 
 }  // namespace flexi::connectors::postgres

@@ -29,18 +29,25 @@ struct TableAddress {
 };
 
 struct Column {
+  std::string name;
   std::string declared_type;
   /// Without domains and length. An explicit cast to a type with a length truncates silently, whereas an assignment fails.
   std::string base_type;
   std::size_t max_length = 0;  ///< of a string type; 0: unlimited
-  bool is_string = false;
-  bool is_generated = false;  ///< GENERATED ALWAYS
+  char category = 0;           ///< pg_type.typcategory
+  bool is_generated = false;   ///< GENERATED ALWAYS
+  bool is_identity = false;
+
+  bool is_string() const { return category == 'S'; }
+  /// An array or a composite type, which the server converts from JSON.
+  bool is_structured() const { return category == 'A' || category == 'C'; }
 };
 
 /// An existing table or view, and a connection to its database.
 struct Table {
   std::unique_ptr<pg::BlockingConnection> connection;
   std::int64_t oid = 0;
+  std::string schema{};
   char kind = 0;  ///< pg_class.relkind
   bool has_row_security = false;
   std::map<std::string, Column, std::less<>> columns{};
@@ -51,6 +58,8 @@ struct Table {
   core::Result<void> describe(const TableAddress& address);
   /// Null: there is no such column.
   const Column* find(std::string_view name) const;
+  /// Also finds `first_name` by "First Name", unless several columns fit.
+  const Column* find_similar(std::string_view name) const;
   bool stores_rows() const { return kind == 'r' || kind == 'p'; }
 };
 

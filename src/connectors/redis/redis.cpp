@@ -3,6 +3,14 @@
 
 namespace flexi::connectors::redis {
 
-const Connector kConnector{.schemes = {"redis", "rediss"}, .source = make_source, .destination = make_destination};
+const Connector kConnector{
+    .schemes = {"redis", "rediss"},
+    .source = make_source,
+    .destination = make_destination,
+    .position = Connector::Position::reader_group,
+    .can_peek = true,
+    .summary = "Entries of a Redis or Valkey stream",
+    .example = "redis://host:6379/stream",
+    .guarantees = "Order is kept. Each message is stored once."};
 
 }  // namespace flexi::connectors::redis

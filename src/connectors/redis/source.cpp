@@ -157,7 +157,7 @@ class GroupReader {
   /// XREADGROUP replies with nil or [[stream, entries]].
   Result<void> read(std::size_t count, std::size_t queued_acks) {
     if (can_count_lost_) session_.queue({"EVAL", kCountLostScript, "1", stream_, options_.group});
-    const auto block = std::to_string((pending_.empty() ? kIdleWait : kCommitWait).count());
+    const auto block = std::to_string((pending_.empty() && !intake_.is_draining() ? kIdleWait : kCommitWait).count());
     session_.queue({"XREADGROUP", "GROUP", options_.group, consumer_, "COUNT", std::to_string(count), "BLOCK", block, "STREAMS", stream_, read_from_});
     FLEXI_TRY(skip_replies(queued_acks));
     if (can_count_lost_) {
@@ -173,6 +173,7 @@ class GroupReader {
       FLEXI_TRY(skip_replies(1));
       FLEXI_TRY(entries, read_entries());
     }
+    if (read_from_ == kNewEntries && entries == 0) intake_.report_caught_up();
     if (read_from_ != kNewEntries) read_from_ = entries == 0 ? kNewEntries : last_id_;
     return core::ok();
   }
@@ -251,6 +252,46 @@ class GroupReader {
   std::string record_buffer_, partition_, dedup_key_;
 };
 
+/// Reads a stream from its start without a consumer group.
+class RedisPeek final : public core::Source {
+ public:
+  RedisPeek(Server server, std::string field) : session_(std::move(server)), field_(std::move(field)) {}
+
+  Result<void> run(core::Intake& intake) override {
+    auto result = read(intake);
+    session_.close();
+    return result;
+  }
+
+  bool redelivers() const override { return false; }
+
+ private:
+  Result<void> read(core::Intake& intake) {
+    constexpr std::size_t kMaxPeekEntries = 256;
+    FLEXI_TRY(session_.open(Clock::now() + kReplyTimeout, [&intake] { return intake.stopping(); }));
+    intake.report_connected();
+    std::string last = intake.checkpoint(), buffer;
+    while (!intake.stopping()) {
+      const auto count = std::to_string(std::clamp<std::size_t>(intake.capacity(), 1, kMaxPeekEntries));
+      session_.queue({"XRANGE", session_.server().stream, last.empty() ? "-" : "(" + last, "+", "COUNT", count});
+      FLEXI_TRY(const auto header, session_.read(Clock::now() + kReplyTimeout, Extent::header));
+      const auto entries = header.front().elements;
+      if (entries == 0) break;
+      for (std::size_t i = 0; i < entries && !intake.stopping(); ++i) {
+        FLEXI_TRY(const auto entry, session_.read(Clock::now() + kReplyTimeout));
+        if (entry.size() < 3) continue;
+        last = entry[1].text;
+        if (!intake.add(record_of(entry.subspan(3), field_, buffer), {})) intake.push(last);
+      }
+      intake.push(last);
+    }
+    return core::ok();
+  }
+
+  Session session_;
+  const std::string field_;
+};
+
 class RedisSource final : public core::Source {
  public:
   RedisSource(Server server, SourceOptions options) : session_(std::move(server)), options_(std::move(options)) {}
@@ -286,6 +327,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   options.group = from.reader;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
+  if (from.peek) return std::unique_ptr<core::Source>(std::make_unique<RedisPeek>(std::move(server), std::move(options.field)));
   return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options)));
 }
 

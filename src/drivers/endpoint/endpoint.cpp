@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "runtime/config/config.hpp"
+#include "runtime/config/spelling.hpp"
 #include "runtime/text/url_login.hpp"
 
 namespace flexi::drivers {
@@ -96,6 +97,7 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
 }
 
 Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
+  if (inspect) return inspect(describe), core::cancelled("the options were only inspected");
   runtime::ConfigSources sources;
   const auto known = runtime::list_settings(describe);
   for (auto& [option, value] : options) {
@@ -103,8 +105,10 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
     const auto setting = std::find_if(known.begin(), known.end(), is_named);
     if (setting == known.end()) {
       std::string names;
-      for (auto& one : known) names += (names.empty() ? "" : ", ") + one.key;
-      return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": there are " + names));
+      std::set<std::string> keys;
+      for (auto& one : known) names += (names.empty() ? "" : ", ") + one.key, keys.insert(one.key);
+      const auto* nearest = runtime::nearest_name(option, keys);
+      return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": there are " + names) + (nearest ? "; did you mean " + *nearest + "?" : ""));
     }
     sources.flags.emplace_back(setting->flag, value);
   }

@@ -23,6 +23,9 @@ struct Endpoint {
   /// What a system that remembers its readers (a consumer group, a durable consumer) is to know this one by, unless an option says it: two
   /// actions that read one topic each get all of it. Letters, digits, '-' and '_'.
   std::string reader = "flexiconnect";
+  bool peek = false;  ///< the source must leave the server's state as it is; set only if Connector::can_peek
+  /// If set, read_options() passes it the description of the options, and fails.
+  std::function<void(const runtime::Describe&)> inspect{};
 
   /// @return invalid_argument that says what is wrong, without the login
   static core::Result<Endpoint> parse(std::string_view url);

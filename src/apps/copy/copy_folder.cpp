@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/flows/copy_folder.hpp"
+#include "apps/copy/copy_folder.hpp"
 
 #include <unistd.h>
 
@@ -66,16 +66,25 @@ std::string plain_folder_name(const services::broker::CustomActionOptions& copy)
 
 }  // namespace
 
-Result<std::string> claim_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy) {
-  FLEXI_TRY(DataDirectory::open_shared(data_dir, true));
+std::optional<std::string> find_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy, const CopyRecord& record) {
   const auto identity = CopyIdentity::of(data_dir, copy);
   const auto plain = data_dir + "/copies/" + plain_folder_name(copy);
   if (identity.owns(plain)) return plain;
 
   std::error_code error;
-  const bool is_unclaimed = fs::exists(plain, error) && !fs::exists(plain + "/identity", error);
-  for (fs::directory_iterator folder(data_dir + "/copies", error), end; !is_unclaimed && !error && folder != end; folder.increment(error))
+  if (fs::exists(plain, error) && !fs::exists(plain + "/identity", error)) return std::nullopt;
+  std::optional<std::string> equivalent;
+  for (fs::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end; folder.increment(error)) {
     if (identity.owns(folder->path())) return folder->path().string();
+    if (const auto earlier = CopyRecord::load(folder->path()); earlier && record.is_same_copy(*earlier)) equivalent = folder->path().string();
+  }
+  return equivalent;
+}
+
+Result<std::string> claim_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy) {
+  FLEXI_TRY(DataDirectory::open_shared(data_dir, true));
+  const auto identity = CopyIdentity::of(data_dir, copy);
+  const auto plain = data_dir + "/copies/" + plain_folder_name(copy);
   for (const auto& folder : {plain, plain + "-" + identity.absolute.substr(0, 16)}) {
     FLEXI_TRY(const bool claimed, identity.claim(folder));
     if (claimed) return folder;

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// `flexiconnect connectors`. The options come from the descriptions by which the connectors' factories validate an address.
+
+#include <algorithm>
+#include <iomanip>
+#include <iostream>
+
+#include "apps/cli/commands.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "runtime/config/config.hpp"
+#include "runtime/config/spelling.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::apps::cli {
+
+using connectors::Connector;
+
+namespace {
+
+struct ConnectorsOptions {
+  std::string name{};
+  bool json = false, page = false;
+};
+
+struct ConnectorRole {
+  const char* name;
+  std::vector<runtime::SettingInfo> options{};
+};
+
+std::vector<ConnectorRole> roles_of(const Connector& connector) {
+  std::vector<ConnectorRole> roles;
+  auto endpoint = drivers::Endpoint::parse(connector.example).value();
+  endpoint.reader.clear();  // a default that is derived from it is no constant
+  endpoint.inspect = [&roles](const runtime::Describe& describe) { roles.back().options = runtime::list_settings(describe); };
+  if (connector.source) {
+    roles.push_back({"source"});
+    (void)connector.source(endpoint);
+    roles.back().options.push_back({.key = "id", .doc = "The header or top-level JSON field that identifies a message, so that duplicates are dropped"});
+  }
+  if (connector.destination) roles.push_back({"destination"}), (void)connector.destination(endpoint);
+  for (auto& role : roles)
+    for (auto& option : role.options) {
+      if (option.value == "\"\"" || option.key == "client_id") option.value.clear();
+      if (!option.allowed.empty() && option.doc.find(option.allowed.substr(0, 4)) == std::string::npos) option.doc += " (" + option.allowed + ")";
+    }
+  return roles;
+}
+
+std::string copy_support(const Connector& connector) {
+  if (!connector.source) return {};
+  return std::string("`copy` supports --drain and --limit") + (connector.can_peek ? ", --peek" : "") +
+         (connector.position == Connector::Position::none ? "." : ", --restart.");
+}
+
+void print_connector(const Connector& connector) {
+  std::cout << connector.schemes.front() << ": " << connector.summary << "\n\n  " << connector.example << "\n\nGuarantees: " << connector.guarantees << "\n"
+            << copy_support(connector) << "\n";
+  for (const auto& [role, options] : roles_of(connector)) {
+    std::cout << "\nOptions as a " << role << ":\n";
+    for (const auto& option : options)
+      std::cout << "  " << std::left << std::setw(18) << option.key << option.doc << (option.value.empty() ? "" : " [default: " + option.value + "]") << "\n";
+  }
+}
+
+void print_connector_page(const Connector& connector) {
+  std::cout << "\n## " << connector.schemes.front() << "\n\n"
+            << connector.summary << ": `" << connector.example << "`\n\n"
+            << connector.guarantees << " " << copy_support(connector) << "\n";
+  for (const auto& [role, options] : roles_of(connector)) {
+    std::cout << "\n| " << role << " option | default | meaning |\n|---|---|---|\n";
+    for (const auto& option : options)
+      std::cout << "| `" << option.key << "` | " << (option.value.empty() ? "" : "`" + option.value + "`") << " | " << option.doc << " |\n";
+  }
+}
+
+void add_connector_json(runtime::JsonWriter& json, const Connector& connector) {
+  json.begin_object().field("name", connector.schemes.front()).field("summary", connector.summary).field("example", connector.example);
+  json.field("guarantees", connector.guarantees).field("peek", connector.can_peek);
+  for (const auto& [role, options] : roles_of(connector)) {
+    json.key(role).begin_array();
+    for (const auto& option : options) json.begin_object().field("option", option.key).field("default", option.value).field("meaning", option.doc).end_object();
+    json.end_array();
+  }
+  json.end_object();
+}
+
+int show_connectors(const ConnectorsOptions& options) {
+  std::vector<const Connector*> chosen;
+  std::set<std::string> names;
+  for (const auto* connector : all_connectors()) {
+    names.insert(connector->schemes.begin(), connector->schemes.end());
+    if (options.name.empty() || std::ranges::count(connector->schemes, options.name.substr(0, options.name.find(':'))) > 0) chosen.push_back(connector);
+  }
+  if (chosen.empty()) {
+    const auto* nearest = runtime::nearest_name(options.name, names);
+    std::cerr << "flexiconnect: there is no connector " << options.name
+              << (nearest ? "; did you mean " + *nearest + "?" : ": `flexiconnect connectors` lists them") << "\n";
+    return exit_refused;
+  }
+  std::ranges::sort(chosen, {}, [](auto* connector) { return connector->schemes.front(); });
+  if (options.json) {
+    runtime::JsonWriter json;
+    json.begin_array();
+    for (const auto* connector : chosen) add_connector_json(json, *connector);
+    std::cout << json.end_array().take() << "\n";
+  } else if (options.page) {
+    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make settings` generates this page from the "
+                 "program.\n";
+    for (const auto* connector : chosen) print_connector_page(*connector);
+  } else if (!options.name.empty()) {
+    print_connector(*chosen.front());
+  } else {
+    for (const auto* connector : chosen) std::cout << std::left << std::setw(10) << connector->schemes.front() << connector->summary << "\n";
+    std::cout << "\nAn http:// or https:// destination is a webhook. For options and guarantees, add a name: `flexiconnect connectors file`\n";
+  }
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_connectors(Commands& commands) {
+  auto& options = commands.keep<ConnectorsOptions>();
+  auto& command = commands.add(
+      commands.app, "connectors", "List the sources and destinations, or show the options and guarantees of one", [&] { return show_connectors(options); },
+      kOther);
+  command.add_option("name", options.name, "Such as file or kafka");
+  auto* json = command.add_flag("--json", options.json, "Print JSON");
+  command.add_flag("--page", options.page, "Print the reference page, in Markdown")->excludes(json);
+}
+
+}  // namespace flexi::apps::cli

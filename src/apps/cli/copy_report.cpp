@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/cli/copy_report.hpp"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <iostream>
+
+#include "apps/cli/client_commands.hpp"
+#include "apps/cli/exchange.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::apps::cli {
+
+namespace {
+
+bool is_terminal() { return ::isatty(STDERR_FILENO) != 0; }
+const char* erase_line() { return is_terminal() ? "\r\x1b[K" : ""; }
+
+std::string counted(std::integral auto count, const std::string& noun) { return std::to_string(count) + " " + noun + (count == 1 ? "" : "s"); }
+
+std::string summary_of(const Copied& copied) {
+  return counted(copied.read, "message") + ", " + std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed, " +
+         counted(copied.duplicates, "duplicate") + " (" + std::to_string(copied.read) + " read, " + std::to_string(copied.written) + " written, " +
+         std::to_string(copied.filtered) + " filtered" + (copied.escaped_cells == 0 ? "" : ", " + counted(copied.escaped_cells, "cell") + " escaped") + ")";
+}
+
+std::string duration_text(double seconds) {
+  const auto whole = static_cast<std::int64_t>(std::min(seconds, 1e9)) + 1;
+  return whole < 120 ? std::to_string(whole) + " s" : whole < 7200 ? std::to_string(whole / 60) + " min" : std::to_string(whole / 3600) + " h";
+}
+
+const char* state_name(Copied::End end) {
+  switch (end) {
+    case Copied::End::complete: return "complete";
+    case Copied::End::source_failed: return "source_failed";
+    case Copied::End::broken_pipe: return "broken_pipe";
+    default: return "interrupted";
+  }
+}
+
+std::string json_summary(const Copied& copied, double seconds) {
+  runtime::JsonWriter json;
+  json.begin_object().field("end", state_name(copied.end)).field("read", copied.read).field("written", copied.written).field("filtered", copied.filtered);
+  json.field("duplicates", copied.duplicates).field("failed", copied.failed).field("waiting", copied.waiting).field("escaped_cells", copied.escaped_cells);
+  return json.field("seconds", seconds).field("error", copied.failure).field("state", copied.folder).end_object().take();
+}
+
+}  // namespace
+
+void CopyReport::notice(std::string_view text) {
+  std::lock_guard lock(mutex_);
+  std::cerr << erase_line() + printable(std::string(text)) + "\n";
+}
+
+std::string CopyReport::bar(const Copied& copied) const {
+  constexpr std::size_t kBarWidth = 20;
+  const auto finished = static_cast<double>(copied.written + copied.filtered + copied.failed);
+  if (copied.fraction_read < 0 || finished == 0) return {};
+  const auto fraction = std::min(copied.fraction_read, 1.0) * finished / (finished + static_cast<double>(copied.waiting));
+  const auto filled = static_cast<std::size_t>(fraction * kBarWidth);
+  return "[" + std::string(filled, '#') + std::string(kBarWidth - filled, ' ') + "] " + std::to_string(static_cast<int>(fraction * 100)) + "%, " +
+         (fraction > 0 ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
+}
+
+void CopyReport::progress(const Copied& copied) {
+  std::lock_guard lock(mutex_);
+  const auto now = Clock::now();
+  if (const std::chrono::duration<double> since = now - sampled_at_; since.count() >= 1 || rate_ == 0) {
+    rate_ = static_cast<double>(copied.written + copied.filtered - std::exchange(sampled_count_, copied.written + copied.filtered)) / since.count();
+    sampled_at_ = now;
+  }
+  auto line =
+      bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " + std::to_string(copied.read) + " read, " + std::to_string(copied.waiting) +
+      " waiting, " + std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + printable(copied.failure) + ")");
+  if (!is_terminal()) {
+    if (now - logged_at_ >= std::chrono::seconds(30)) logged_at_ = now, std::cerr << line + "\n";
+  } else if (::isatty(STDOUT_FILENO) == 0 || std::ranges::count(request_.to, "-") == 0) {
+    winsize window{};
+    if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 1) line = line.substr(0, window.ws_col - 1U);  // a wrapped line cannot be erased
+    std::cerr << erase_line() + line;
+  }
+}
+
+void CopyReport::advise(const Copied& copied) {
+  if (copied.failed > std::ssize(copied.reasons)) notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
+  for (const auto& reason : copied.reasons) notice(reason);
+  if (copied.end == Copied::End::source_failed) notice("flexiconnect: " + copied.failure);
+  if (copied.escaped_cells > 0) notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add ?escape_formulas=no)");
+  if (copied.folder.empty()) return;
+  if (copied.failed > 0 && !request_.discard_failed)
+    notice("failed messages are kept. Run the same command with --rejects FILE to save them, --retry-failed to send them again, or --discard-failed");
+  if (copied.waiting > 0 || copied.has_unread) notice("interrupted: run the same command again to deliver the rest");
+}
+
+int CopyReport::finish(const Copied& copied, bool as_json) {
+  constexpr int kExitBrokenPipe = 128 + SIGPIPE;  // as for any program in a pipeline
+  const bool is_broken = copied.end == Copied::End::broken_pipe;
+  if (!is_broken || !copied.folder.empty()) advise(copied);
+  const bool uses_stdout = std::ranges::any_of(request_.to, [](auto& to) { return to == "-" || to == "file:-" || to.starts_with("file:-?"); });
+  if (as_json) (uses_stdout ? std::cerr : std::cout) << json_summary(copied, seconds()) << std::endl;
+  else if (!is_broken && (copied.end != Copied::End::source_failed || copied.read > 0 || copied.written > 0)) notice(summary_of(copied));
+  if (is_broken) return kExitBrokenPipe;
+  return copied.failed > 0 || copied.waiting > 0 || copied.has_unread || copied.end == Copied::End::source_failed ? exit_refused : exit_ok;
+}
+
+}  // namespace flexi::apps::cli

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/copy.hpp"
+
+#include <fstream>
+
+#include "apps/copy/copy_folder.hpp"
+#include "apps/copy/copy_run.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "connectors/file/open_file.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+void announce_start(const CopyState& state, const CopyAddresses& addresses, const CopyRequest& request, const CopyObserver& observer) {
+  const auto kept = "; state is kept in " + state.folder();
+  if (request.peek) observer.notice("peeking: no position is changed");
+  else if (state.is_temporary()) return;
+  else if (request.restart && addresses.journalled_outputs().size() < addresses.action.to.size())
+    observer.notice("starting from the beginning; destinations that recognise a message's id still skip it" + kept);
+  else if (state.is_fresh()) observer.notice((addresses.can_restart ? "starting from the beginning" : "starting") + kept);
+  else if (!addresses.source_path && !addresses.reads_stdin) observer.notice("resuming where the last run stopped" + kept);
+}
+
+void announce_nothing_new(const CopyAddresses& addresses, const CopyObserver& observer) {
+  std::string notice = "already copied: the source has nothing new";
+  for (const auto& entry : addresses.action.to)
+    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " no longer exists";
+  observer.notice(notice + " (--restart copies it again)");
+}
+
+}  // namespace
+
+Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObserver& observer) {
+  FLEXI_TRY(const auto addresses, CopyAddresses::of(request));
+  if (!request.rejects.empty() && !std::ofstream(request.rejects, std::ios::app))
+    return core::invalid_argument("--rejects " + request.rejects + " can't be written");
+  FLEXI_TRY(const auto state, CopyState::open(settings.data_dir, addresses, request));
+  settings.data_dir = state->folder();
+  settings.actions = {{kCopyAction, addresses.action}};
+  announce_start(*state, addresses, request, observer);
+
+  FLEXI_TRY(auto outcome, run_copy(settings, request, addresses, *state, observer));
+  auto& copied = outcome.copied;
+  if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() && addresses.can_restart)
+    announce_nothing_new(addresses, observer);
+  // `copy FILE - | head` starts at the top each time, and a mistyped name leaves nothing behind.
+  const bool is_abandoned =
+      (copied.end == Copied::End::broken_pipe && addresses.writes_only_stdout()) || (copied.end == Copied::End::source_failed && copied.read == 0);
+  if (is_abandoned && state->is_fresh() && addresses.source_path) state->discard();
+  else if (copied.waiting == 0) state->complete(std::move(outcome.checkpoint));
+  if (!state->is_temporary()) copied.folder = state->folder();
+  return std::move(copied);
+}
+
+}  // namespace flexi::apps

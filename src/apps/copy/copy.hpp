@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "apps/config/settings.hpp"
+
+namespace flexi::apps {
+
+struct CopyRequest {
+  std::string from{};  ///< an address or a plain path
+  std::vector<std::string> to{};
+  std::string when{}, shape{}, rejects{};
+  std::uint64_t limit = 0;  ///< 0: none
+  bool drain = false, peek = false, restart = false, retry_failed = false, discard_failed = false;
+};
+
+/// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.
+struct Copied {
+  enum class End { running, complete, interrupted, source_failed, broken_pipe };
+  std::uint64_t read = 0, duplicates = 0;  ///< in this run; `read` includes the duplicates
+  std::int64_t written = 0, filtered = 0;  ///< in this run
+  std::uint64_t escaped_cells = 0;
+  std::int64_t waiting = 0, failed = 0;  ///< including earlier runs
+  double fraction_read = -1;             ///< of this run's input; negative: unknown
+  End end = End::running;
+  bool has_unread = false;  ///< it was interrupted before the end of a finite source
+  std::string failure{};    ///< of the source, or else of a destination
+  std::vector<std::string> reasons{};  ///< of some failed messages
+  std::string folder{};                ///< of its state; empty: none is kept
+};
+
+struct CopyObserver {
+  std::function<void(const Copied&)> progress;   ///< several times a second
+  std::function<void(std::string_view)> notice;  ///< on any thread
+};
+
+/// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where it stopped.
+core::Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObserver& observer);
+
+}  // namespace flexi::apps

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/copy_addresses.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "apps/copy/copy_folder.hpp"
+#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "connectors/file/file_names.hpp"
+#include "connectors/file/journal.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::apps {
+
+using connectors::Connector;
+using core::Result;
+using drivers::Endpoint;
+
+namespace {
+
+bool path_exists(const std::string& path) { return connectors::file::status_of(path).has_value(); }
+
+std::string percent_encoded(std::string_view text) {
+  std::string out;
+  for (const char c : text) out += c == '%' ? "%25" : c == '?' ? "%3F" : c == '&' ? "%26" : std::string(1, c);
+  return out;
+}
+
+std::optional<std::string> option_of(const Endpoint& endpoint, std::string_view name) {
+  for (const auto& [option, value] : endpoint.options)
+    if (option == name) return value;
+  return std::nullopt;
+}
+
+/// An unknown scheme is a mistake unless such a file exists, or the text cannot be a scheme.
+bool is_plain_path(const std::string& text) {
+  if (text == "-" || text.find("://") != text.npos) return false;
+  const auto endpoint = Endpoint::parse(text);
+  return !endpoint || (!connector_of(endpoint.value()) && path_exists(text));
+}
+
+/// "orders.csv?delimiter=;" → "file:orders.csv?format=auto&delimiter=;"
+std::string address_of(const std::string& text) {
+  if (!is_plain_path(text)) return text;
+  auto question = text.find('=') == text.npos || path_exists(text) ? text.npos : text.rfind('?');
+  if (question != text.npos && text.find('=', question) == text.npos) question = text.npos;
+  auto path = text.substr(0, question);
+  while (path.starts_with("//")) path.erase(0, 1);
+  const auto options = question == text.npos ? "" : "&" + text.substr(question + 1);
+  const auto query = options.find("&format=") == options.npos ? "format=auto" + options : options.substr(1);
+  std::string address = "file:";
+  for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
+  return address + "?" + query;
+}
+
+/// How the source's cells are written concerns the table that converts them.
+std::string with_cell_options(std::string url, const Endpoint& source) {
+  const auto endpoint = Endpoint::parse(url);
+  if (source.scheme != "file" || !endpoint || !endpoint.value().scheme.starts_with("postgres")) return url;
+  for (const auto* name : {"dates", "decimal"})
+    if (const auto value = option_of(source, name); value && !option_of(endpoint.value(), name))
+      url.append(url.find('?') == url.npos ? "?" : "&").append(name).append("=").append(percent_encoded(*value));
+  return url;
+}
+
+/// In `copy *.csv out.jsonl`, the shell turns all inputs but the first into destinations.
+Result<void> refuse_expanded_pattern(const CopyRequest& request) {
+  for (std::size_t i = 0; is_plain_path(request.from) && i + 1 < request.to.size(); ++i) {
+    const auto& path = request.to[i];
+    const auto status = connectors::file::status_of(path);
+    if (is_plain_path(path) && status && status->is_regular && status->size > 0 && !path_exists(connectors::file::journal_path(path)))
+      return core::invalid_argument(
+          path + " exists, and would be appended to. If it is an input, quote the pattern or name the folder; if it is a destination, write file:" + path +
+          "?format=auto");
+  }
+  return core::ok();
+}
+
+Result<void> check_files(const CopyRequest& request, const CopyAddresses& addresses) {
+  for (const auto& entry : addresses.action.to) {
+    const auto path = file_path_of(entry.url);
+    if (!path) continue;
+    if (!request.rejects.empty() && connectors::file::real_path(*path) == connectors::file::real_path(request.rejects))
+      return core::invalid_argument("--rejects names a destination, which it would overwrite");
+    FLEXI_TRY(const auto destination, check_destination(entry.url));
+    if (const auto writable = destination->probe(); !writable && !addresses.follows) return writable.error();
+  }
+  if (!request.rejects.empty() && addresses.source_path && connectors::file::would_read(*addresses.source_path, request.rejects))
+    return core::invalid_argument("--rejects names a file that the source reads: name a file elsewhere");
+  return core::ok();
+}
+
+}  // namespace
+
+Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
+  FLEXI_TRY(refuse_expanded_pattern(request));
+  CopyAddresses addresses;
+  auto& action = addresses.action;
+  action.from.push_back({.url = address_of(request.from)});
+  FLEXI_TRY(const auto source, Endpoint::parse(addresses.from()));
+  for (const auto& text : request.to) action.to.push_back({.url = with_cell_options(address_of(text), source)});
+  action.when = request.when;
+  action.shape = request.shape;
+  action.retention = {};
+  if (const auto problems = check_endpoints({{kCopyAction, action}}); !problems.empty()) return core::invalid_argument(problems.front().message);
+
+  const auto& connector = *connector_of(source);
+  const bool is_pipe = source.scheme == "file" && !file_path_of(addresses.from());
+  addresses.source_path = file_path_of(addresses.from());
+  addresses.reads_stdin = source.scheme == "file" && source.path == "-";
+  addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
+  addresses.writes_stdout = std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
+  addresses.can_restart =
+      !is_pipe &&
+      (connector.position == Connector::Position::checkpoint || (connector.position == Connector::Position::reader_group && !option_of(source, "group")));
+  if (request.peek && (!connector.can_peek || (is_pipe && !addresses.reads_stdin)))
+    return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a few messages, use --limit without --peek");
+  if (request.restart && !addresses.can_restart)
+    return source.wrong(option_of(source, "group") ? "--restart does not move a group that others may share: name a new group instead"
+                                                   : "cannot be read again, so --restart does not apply");
+  FLEXI_TRY(check_files(request, addresses));
+  return addresses;
+}
+
+std::vector<std::string> CopyAddresses::journalled_outputs() const {
+  std::vector<std::string> paths;
+  for (const auto& entry : action.to) {
+    const auto path = file_path_of(entry.url);
+    if (path && runtime::parse_switch(option_of(Endpoint::parse(entry.url).value(), "once").value_or("yes")).value_or(true)) paths.push_back(*path);
+  }
+  return paths;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/copy_run.hpp"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <csignal>
+#include <filesystem>
+
+#include "apps/copy/copy_folder.hpp"
+#include "apps/copy/failed_messages.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "apps/flows/flows.hpp"
+#include "apps/server/all_transports.hpp"
+#include "stores/journal/sqlite_journal.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// After Ctrl-C, messages that have been read get this long to arrive.
+constexpr std::chrono::seconds kDeliveryGrace{2};
+
+bool is_stdout_closed() {
+  pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+  return ::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0;
+}
+
+class CopyRun {
+ public:
+  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const CopyObserver& observer)
+      : flows_(flows), request_(request), addresses_(addresses), observer_(observer) {}
+
+  Result<void> start(const services::broker::CustomActions& actions, const CopyRecord& record) {
+    FLEXI_TRY(auto specs, flows_.specs_of(actions));
+    adapt_source(specs.front().sources.front(), record);
+    for (int number = 1; auto& destination : specs.front().destinations) {
+      destination.identity.name = std::to_string(number++);
+      // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
+      if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
+      if (destination.ordered) destinations_.push_back(destination.ordered);
+    }
+    earlier_ = totals(flows_.pipeline().status());
+    if (earlier_.pending > 0) observer_.notice(std::to_string(earlier_.pending) + " messages are waiting from an earlier run, and are delivered first");
+    FLEXI_TRY(flows_.pipeline().configure(std::move(specs)));
+    if (request_.retry_failed) {
+      FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::replay));
+    }
+    flows_.pipeline().start_sources();
+    return core::ok();
+  }
+
+  core::awaitable<void> watch(boost::asio::signal_set& signals) {
+    using Steady = std::chrono::steady_clock;
+    const auto interrupted = std::make_shared<bool>(false);
+    signals.async_wait([interrupted](boost::system::error_code, int) { *interrupted = true; });
+    boost::asio::steady_timer timer(signals.get_executor());
+    std::optional<Steady::time_point> give_up_at;
+    for (auto began = Steady::now(), reported = began;;) {
+      const auto status = flows_.pipeline().status();
+      const auto now = Steady::now();
+      if (*interrupted && !give_up_at) give_up_at = now + kDeliveryGrace;
+      if (end_ == Copied::End::running) {
+        end_ = find_end(status, *interrupted);
+        if (end_ != Copied::End::running) {
+          co_await flows_.stop_sources();
+          continue;
+        }
+      } else if (totals(status).pending == 0 || (give_up_at && (now > *give_up_at || !destination_failure(status).empty()))) {
+        break;
+      }
+      if (addresses_.writes_stdout && is_stdout_closed() && (totals(status).pending > 0 || now - began > 100ms)) {
+        end_ = Copied::End::broken_pipe;
+        break;
+      }
+      if (now - reported >= 250ms) reported = now, observer_.progress(progress_of(status));
+      timer.expires_after(std::clamp<Steady::duration>((now - began) / 100, 2ms, 100ms));
+      co_await timer.async_wait(boost::asio::use_awaitable);
+    }
+    signals.cancel();
+  }
+
+  /// After the flows have stopped.
+  Result<Copied> finish() {
+    auto copied = progress_of(flows_.pipeline().status());
+    destinations_.clear();
+    copied.has_unread = end_ == Copied::End::interrupted && (request_.drain || (addresses_.source_path && !addresses_.follows));
+    if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
+    FLEXI_TRY(copied.reasons, last_reasons(flows_.pipeline()));
+    if (!request_.rejects.empty()) {
+      FLEXI_TRY(write_rejects(flows_.pipeline(), request_.rejects));
+    }
+    if (request_.discard_failed) {
+      FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::discard));
+      copied.failed = copied.failed - (request_.retry_failed ? 0 : earlier_.dead);  // only this run's are news
+      copied.reasons.erase(copied.reasons.begin(), copied.reasons.end() - std::min(copied.failed, std::ssize(copied.reasons)));
+    }
+    return copied;
+  }
+
+ private:
+  /// The folder has already decided that these are the same endpoints, however they are spelt now.
+  void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record) const {
+    source.identity.name = "source";
+    source.first_checkpoint = record.checkpoint;
+    source.drain = request_.drain || request_.peek;
+    source.limit = request_.limit;
+    source.notice = observer_.notice;
+    if (!request_.peek) return;
+    source.open = [url = addresses_.from()](const std::string&) -> Result<std::unique_ptr<core::Source>> {
+      FLEXI_TRY(auto opened, open_source(url, "flexiconnect-peek", true));
+      return std::move(opened.source);
+    };
+  }
+
+  static core::CursorCounts totals(const pipeline::Status& status) {
+    core::CursorCounts sum;
+    for (const auto& destination : status.destinations)
+      if (!destination.parked) sum += destination.counts;
+    return sum;
+  }
+
+  static std::string destination_failure(const pipeline::Status& status) {
+    for (const auto& destination : status.destinations)
+      if (!destination.failure.empty()) return destination.failure;
+    return {};
+  }
+
+  Copied::End find_end(const pipeline::Status& status, bool interrupted) {
+    const auto& source = status.sources.at(0);
+    if (source.state == pipeline::SourceStatus::State::ended) return Copied::End::complete;
+    const bool must_end = request_.drain || request_.peek || addresses_.from().starts_with("file:") || addresses_.reads_stdin;
+    if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end) source_failure_ = source.reason;
+    const bool is_stuck = status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
+    if (is_stuck) source_failure_ = "the failed messages have reached queue.max_messages or queue.max_bytes";
+    return !source_failure_.empty() ? Copied::End::source_failed : interrupted ? Copied::End::interrupted : Copied::End::running;
+  }
+
+  Copied progress_of(const pipeline::Status& status) const {
+    const auto& source = status.sources.at(0);
+    const auto counts = totals(status);
+    Copied copied{.read = source.committed,
+                  .duplicates = source.duplicates,
+                  .written = counts.delivered - earlier_.delivered,
+                  .filtered = counts.filtered - earlier_.filtered,
+                  .end = end_,
+                  .failure = !source_failure_.empty() ? source_failure_
+                             : !source.reason.empty() ? source.reason
+                                                      : destination_failure(status)};
+    for (const auto& destination : status.destinations) copied.waiting += destination.counts.pending, copied.failed += destination.counts.dead;
+    for (const auto& destination : destinations_) copied.escaped_cells += destination->escaped_cells();
+    if (request_.limit > 0) copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
+    if (source.total > 0 && !addresses_.follows)
+      copied.fraction_read = std::max(copied.fraction_read, static_cast<double>(source.done) / static_cast<double>(source.total));
+    if (end_ == Copied::End::complete) copied.fraction_read = 1;
+    return copied;
+  }
+
+  Flows& flows_;
+  const CopyRequest& request_;
+  const CopyAddresses& addresses_;
+  const CopyObserver& observer_;
+  std::vector<std::shared_ptr<core::Destination>> destinations_;
+  core::CursorCounts earlier_;
+  Copied::End end_ = Copied::End::running;
+  std::string source_failure_;
+};
+
+}  // namespace
+
+Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
+                             const CopyObserver& observer) {
+  const auto file = state.database_file();
+  const auto& restart = state.record().restart;
+  Process process(settings, 1);
+  boost::asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM);
+  FLEXI_TRY(const auto database, drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
+  FLEXI_TRY(const auto journal, stores::journal::open(*database, file));
+  FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
+  AllTransports transports(settings, process, {});
+  FlowSpecs::Ports ports{.reader = "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart),
+                         .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
+                         .warn = [&observer](auto&, auto& warning) { observer.notice("warning: --" + warning); }};
+  FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
+
+  CopyRun run(*flows, request, addresses, observer);
+  const auto started = run.start(settings.actions, state.record());
+  if (started) process.shards.run(run.watch(signals));
+  process.shards.run(flows->stop({.grace = settings.stop_grace}));
+  FLEXI_TRY(started);
+  FLEXI_TRY(auto copied, run.finish());
+  FLEXI_TRY(const auto stored, journal->load());
+  return CopyOutcome{std::move(copied), stored.sources.empty() ? "" : stored.sources.back().checkpoint};
+}
+
+}  // namespace flexi::apps

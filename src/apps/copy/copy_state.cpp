@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/copy_state.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include "apps/copy/copy_folder.hpp"
+#include "connectors/file/file_names.hpp"
+#include "drivers/sqlite/connection.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+/// Large pages take a quarter off the time of a file copy. A server keeps small ones, because most of its commits are small.
+Result<void> create_database(const std::string& file) {
+  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write_create));
+  return connection->execute("PRAGMA page_size = 32768; PRAGMA journal_mode = WAL");  // no effect on an existing one
+}
+
+/// Returns the space of delivered batches to the file system.
+Result<void> shrink_database(const std::string& file) {
+  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
+  constexpr auto kMostlyFree =
+      "SELECT 1 FROM pragma_freelist_count, pragma_page_count, pragma_page_size WHERE freelist_count * page_size > 1e6 AND 2 * freelist_count > page_count";
+  FLEXI_TRY(const bool worthwhile, connection->use(kMostlyFree).step());
+  return worthwhile ? connection->execute("VACUUM") : core::ok();
+}
+
+Result<std::string> make_temporary_folder() {
+  std::error_code ignored;
+  auto path = (std::filesystem::temp_directory_path(ignored) / "flexiconnect-copy-XXXXXX").string();
+  if (!::mkdtemp(path.data())) return core::unavailable(path + " cannot be created: " + std::strerror(errno) + " (set TMPDIR to a writable folder)");
+  return path;
+}
+
+/// A record beside an output may have been written by anyone, so the folder that it names must be our own and agree with it.
+bool is_usable(const std::string& folder, const CopyRecord& record) {
+  struct stat status {};
+  if (::stat((folder + "/flexiconnect.db").c_str(), &status) != 0 || status.st_uid != ::geteuid()) return false;
+  const auto earlier = CopyRecord::load(folder);
+  return earlier && record.is_same_copy(*earlier);
+}
+
+/// Also sets what `record` inherits from a record beside an output.
+Result<std::string> choose_folder(const std::string& data_dir, const CopyAddresses& addresses, CopyRecord& record) {
+  const auto outputs = addresses.source_path ? addresses.journalled_outputs() : std::vector<std::string>();
+  const auto beside = outputs.empty() ? std::nullopt : record.find_beside(outputs.front());
+  if (beside) record.checkpoint = beside->checkpoint, record.restart = beside->restart;
+  if (beside && is_usable(beside->folder, record)) return beside->folder;
+  if (auto own = find_copy_folder(data_dir, addresses.action, record)) return *own;
+  return claim_copy_folder(data_dir, addresses.action);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, const CopyAddresses& addresses, const CopyRequest& request) {
+  auto record = CopyRecord::of(addresses);
+  const bool temporary = request.peek || (addresses.reads_stdin && addresses.writes_only_stdout());
+  FLEXI_TRY(auto folder, temporary ? make_temporary_folder() : choose_folder(data_dir, addresses, record));
+  auto directory = DataDirectory::open(folder);
+  if (!directory && directory.error().kind == core::ErrorKind::conflict) return core::conflict("this copy is already running, with its state in " + folder);
+  if (!directory) return directory.error();
+  std::unique_ptr<CopyState> state(new CopyState(std::move(folder), std::move(directory).value()));
+  state->record_ = std::move(record);
+  state->temporary_ = temporary;
+  if (addresses.source_path && !temporary) state->outputs_ = addresses.journalled_outputs();
+  FLEXI_TRY(state->prepare(request.restart));
+  return state;
+}
+
+Result<void> CopyState::prepare(bool restart) {
+  std::error_code error;
+  if (const auto earlier = CopyRecord::load(folder_)) record_.restart = earlier->restart;
+  if (restart) {
+    for (const auto* suffix : {"-wal", "-shm", ""})
+      if (std::filesystem::remove(database_file() + suffix, error); error) return core::unavailable(database_file() + " cannot be removed: " + error.message());
+    record_.restart = std::to_string(core::to_unix_micros(std::chrono::system_clock::now()));
+    record_.checkpoint.clear();
+  }
+  const auto database = connectors::file::status_of(database_file());
+  fresh_ = (!database || database->size == 0) && record_.checkpoint.empty();
+  record_.folder = connectors::file::absolute_path(folder_);
+  FLEXI_TRY(record_.save(folder_));
+  FLEXI_TRY(create_database(database_file()));
+  for (const auto& output : outputs_) record_.save_beside(output);
+  return core::ok();
+}
+
+void CopyState::complete(std::string checkpoint) {
+  record_.checkpoint = std::move(checkpoint);
+  for (const auto& output : outputs_) record_.save_beside(output);
+  if (!temporary_) (void)shrink_database(database_file());  // if it fails, the next run reuses the space
+}
+
+CopyState::~CopyState() {
+  std::error_code ignored;
+  if (temporary_) std::filesystem::remove_all(folder_, ignored);
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/saved_copies.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "apps/server/data_directory.hpp"
+#include "connectors/file/open_file.hpp"
+#include "drivers/sqlite/connection.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+Result<void> count_messages(SavedCopy& copy) {
+  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(copy.folder + "/flexiconnect.db", drivers::sqlite::Connection::Mode::read_only));
+  auto counts = connection->use("SELECT coalesce(sum(pending), 0), coalesce(sum(dead), 0) FROM journal_cursors");
+  FLEXI_TRY(counts.step());
+  copy.waiting = counts.integer(0);
+  copy.failed = counts.integer(1);
+  return core::ok();
+}
+
+}  // namespace
+
+std::vector<SavedCopy> list_saved_copies(const std::string& data_dir) {
+  std::vector<SavedCopy> copies;
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end; folder.increment(error)) {
+    if (!folder->is_directory(ignored)) continue;
+    auto& copy = copies.emplace_back(SavedCopy{folder->path().filename(), folder->path(), CopyRecord::load(folder->path()).value_or(CopyRecord())});
+    for (const auto* name : {"/copy.json", "/flexiconnect.db", "/flexiconnect.db-wal"})
+      if (const auto status = connectors::file::status_of(copy.folder + name); status && status->size > 0)
+        copy.bytes += static_cast<std::uintmax_t>(status->size), copy.last_run = std::max(copy.last_run, status->modified);
+    (void)count_messages(copy);
+  }
+  std::ranges::sort(copies, {}, &SavedCopy::last_run);
+  return copies;
+}
+
+Result<void> remove_saved_copy(const SavedCopy& copy, bool force) {
+  const auto directory = DataDirectory::open(copy.folder);
+  if (!directory) return directory.error().kind == core::ErrorKind::conflict ? core::conflict(copy.id + " is running: stop it first") : directory.error();
+  if (!force && (copy.waiting != 0 || copy.failed != 0))
+    return core::conflict(copy.id +
+                          (copy.waiting ? " has " + std::to_string(*copy.waiting) + " waiting and " + std::to_string(*copy.failed) + " failed messages"
+                                        : " may have waiting messages") +
+                          ", which would be lost: run the copy again, or add --force");
+  std::error_code error;
+  if (std::filesystem::remove_all(copy.folder, error); error) return core::unavailable(copy.folder + " cannot be removed: " + error.message());
+  return core::ok();
+}
+
+}  // namespace flexi::apps

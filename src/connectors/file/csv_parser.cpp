@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/file/csv_parser.hpp"
+
+#include <algorithm>
+
+#include "connectors/file/line_format.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::connectors::file {
+
+using core::Result;
+
+namespace {
+
+constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
+    {"text", CellType::text},   {"string", CellType::text},     {"number", CellType::number}, {"float", CellType::number}, {"integer", CellType::integer},
+    {"int", CellType::integer}, {"boolean", CellType::boolean}, {"bool", CellType::boolean},  {"date", CellType::date},    {"json", CellType::json}};
+
+/// @param text valid UTF-8
+void append_cell_string(std::string& out, std::string_view text) {
+  unsigned char needs_escapes = 0;
+  for (const unsigned char c : text) needs_escapes |= (c < ' ') | (c == '"') | (c == '\\');  // branch-free, so that it is vectorised
+  if (needs_escapes) return runtime::append_json_string(out, text);
+  out += '"';
+  out += text;
+  out += '"';
+}
+
+/// @return invalid_argument that follows the quoted cell
+Result<void> append_typed(std::string& out, std::string_view cell, CellType type, const runtime::CellOptions& options) {
+  if (type == CellType::boolean) {
+    const auto flag = runtime::parse_switch(cell == "t" ? "true" : cell == "f" ? "false" : cell);
+    if (!flag) return core::invalid_argument("is not true or false");
+    out += *flag ? "true" : "false";
+  } else if (type == CellType::date) {
+    FLEXI_TRY(const auto date, runtime::read_date(cell, options));
+    if (!date) return core::invalid_argument("is not a date");
+    runtime::append_json_string(out, *date);
+  } else if (type == CellType::json) {
+    if (!runtime::is_json(cell)) return core::invalid_argument("is not valid JSON");
+    append_without_whitespace(out, cell);
+  } else {
+    FLEXI_TRY(const auto number, runtime::read_number(cell, options));
+    if (type == CellType::integer && number.find_first_of(".eE") != number.npos) return core::invalid_argument("is not an integer");
+    out += number;
+  }
+  return core::ok();
+}
+
+class CsvParser final : public RecordParser {
+ public:
+  CsvParser(const TextForm& form, CsvLayout layout, std::vector<CellType> types, runtime::CellOptions options)
+      : form_(form), layout_(std::move(layout)), types_(std::move(types)), options_(std::move(options)),
+        rows_(form, layout_.syntax, std::max<std::size_t>(2 * layout_.names.size(), 1000)) {
+    for (const auto& name : layout_.names) {
+      auto& key = keys_.emplace_back(keys_.empty() ? "{" : ",");
+      runtime::append_json_string(key, name);
+      key += ':';
+    }
+  }
+
+  Parsed parse(std::string_view text, More more) override {
+    const auto row = rows_.next(text, more);
+    Parsed parsed{.bytes = row.bytes, .line_ends = row.line_ends, .unterminated = row.unterminated};
+    if (row.bytes == 0 || (row.problem == CsvRows::Row::Problem::none && is_blank_row(text))) return parsed;
+    if (const auto converted = convert(row); !converted) {
+      const auto raw = text.substr(0, row.bytes);
+      parsed.value = form_.without_line_end(form_.decode(raw, json_).value_or(raw));
+      parsed.defect = defect_ = converted.error().message;
+    } else {
+      parsed.value = json_;
+    }
+    return parsed;
+  }
+
+  void reset() override { rows_.reset(); }
+
+ private:
+  /// In a table of one column, `""` is a row with an empty cell.
+  bool is_blank_row(std::string_view text) const { return filled_width(rows_.cells()) == 0 && (keys_.size() > 1 || form_.unit_at(text, 0) != '"'); }
+
+  Result<void> check(const CsvRows::Row& row) const {
+    if (row.problem == CsvRows::Row::Problem::unclosed_quote)
+      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no)");
+    if (row.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument(form_.encoding_problem());
+    const auto& cells = rows_.cells();
+    if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
+      return core::invalid_argument("the row has " + std::to_string(cells.size()) + (cells.size() == 1 ? " cell" : " cells") + " instead of " +
+                                    std::to_string(layout_.required_cells) + (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
+    if (keys_.size() > 1 && std::ranges::equal(cells, layout_.header)) return core::invalid_argument("the row repeats the header");
+    return core::ok();
+  }
+
+  Result<void> convert(const CsvRows::Row& row) {
+    FLEXI_TRY(check(row));
+    const auto& cells = rows_.cells();
+    const auto count = cells.size() == layout_.required_cells ? cells.size() : std::max(layout_.required_cells, filled_width(cells));
+    json_.clear();
+    for (std::size_t i = 0; i < count; ++i) {
+      json_ += keys_[i];
+      if (options_.is_null(cells[i]) || (types_[i] != CellType::text && is_blank_cell(cells[i]))) json_ += "null";
+      else if (types_[i] == CellType::text) append_cell_string(json_, cells[i]);
+      else if (const auto typed = append_typed(json_, cells[i], types_[i], options_); !typed)
+        return core::invalid_argument(runtime::cell_problem(layout_.names[i], cells[i], typed.error().message));
+    }
+    json_ += '}';
+    return core::ok();
+  }
+
+  const TextForm form_;
+  const CsvLayout layout_;
+  const std::vector<CellType> types_;
+  const runtime::CellOptions options_;
+  std::vector<std::string> keys_;  ///< what precedes each value
+  CsvRows rows_;
+  std::string json_, defect_;
+};
+
+}  // namespace
+
+Result<std::map<std::string, CellType>> parse_cell_types(std::string_view text) {
+  std::map<std::string, CellType> types;
+  for (const auto& item : runtime::parse_list(text)) {
+    const auto colon = item.rfind(':');
+    const auto name = runtime::in_lower_case(runtime::trimmed(std::string_view(item).substr(colon + 1)));
+    const auto* known = std::ranges::find(kCellTypes, name, &std::pair<std::string_view, CellType>::first);
+    if (colon == item.npos || known == std::end(kCellTypes))
+      return core::invalid_argument("option types has \"" + item + "\": write COLUMN:TYPE, where TYPE is text, number, integer, boolean, date or json");
+    types[std::string(runtime::trimmed(std::string_view(item).substr(0, colon)))] = known->second;
+  }
+  return types;
+}
+
+Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout, const ReadOptions& options) {
+  const auto& names = layout.names;
+  std::vector<CellType> types(names.size());
+  FLEXI_TRY(const auto typed, parse_cell_types(options.types));
+  for (const auto& [column, type] : typed) {
+    auto found = std::ranges::find(names, column);
+    if (found == names.end()) found = std::ranges::find(names, runtime::in_lower_case(column), runtime::in_lower_case);
+    if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the table does not have");
+    types[static_cast<std::size_t>(found - names.begin())] = type;
+  }
+  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types), options.cells));
+}
+
+}  // namespace flexi::connectors::file

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/file/file_names.hpp"
+
+#include <fnmatch.h>
+#include <glob.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include "connectors/file/file_format.hpp"
+
+namespace flexi::connectors::file {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+std::string_view file_name_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+
+/// "-2026-12-21T07", ".1"
+bool is_rotation_suffix(std::string_view text) {
+  return text.size() >= 2 && std::strchr(".-_", text.front()) && text[1] >= '0' && text[1] <= '9' && text.find_first_not_of("0123456789.-_:TZ") == text.npos;
+}
+
+std::vector<std::string> entries_of(const fs::path& folder, std::error_code& error) {
+  std::vector<std::string> paths;
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) paths.push_back(entry->path().string());
+  return paths;
+}
+
+std::vector<std::string> matches_of(const std::string& pattern) {
+  glob_t found{};
+  std::vector<std::string> paths;
+  if (::glob(pattern.c_str(), GLOB_NOSORT, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  ::globfree(&found);
+  return paths;
+}
+
+std::vector<ListedFile> regular_files(std::vector<std::string> paths) {
+  std::vector<ListedFile> files;
+  for (auto& path : paths)
+    if (auto status = status_of(path); status && status->is_regular) files.push_back({std::move(path), std::move(*status)});
+  return files;
+}
+
+}  // namespace
+
+bool is_stream(const std::string& path) {
+  const auto status = status_of(path);
+  return path == "-" || (status && !status->is_regular && !status->is_folder);
+}
+
+bool names_several(const std::string& path) {
+  const auto status = status_of(path);
+  return status ? status->is_folder : path.find_first_of("*?[") != path.npos || path.ends_with('/');
+}
+
+core::Result<std::vector<ListedFile>> list_files(const std::string& path) {
+  const auto status = status_of(path);
+  const std::string reason = status ? "" : std::strerror(errno);
+  if (status && !status->is_folder) return std::vector<ListedFile>{{path, *status}};
+  if (!status && path.find_first_of("*?[") == path.npos) return core::not_found("can't be read: " + reason);
+  std::error_code error;
+  auto paths = status ? entries_of(path, error) : matches_of(path);
+  if (error) return core::not_found("can't be read: " + error.message());
+  if (status) std::erase_if(paths, [](auto& each) { return file_name_of(each).starts_with('.'); });
+  std::ranges::sort(paths, [](auto& a, auto& b) { return ::strverscmp(a.c_str(), b.c_str()) < 0; });
+  auto files = regular_files(std::move(paths));
+  if (!status && files.empty()) return core::not_found("no file matches this pattern");
+  return files;
+}
+
+bool would_read(const std::string& path, const std::string& file) {
+  std::error_code ignored;
+  const auto source = real_path(path), target = real_path(file);
+  if (!names_several(path)) return source == target || fs::equivalent(path, file, ignored);
+  if (fs::is_directory(path, ignored)) return fs::equivalent(path, fs::path(target).parent_path(), ignored) && !file_name_of(target).starts_with('.');
+  return ::fnmatch(source.c_str(), target.c_str(), FNM_PATHNAME | FNM_PERIOD) == 0;
+}
+
+std::string absolute_path(const std::string& path) {
+  std::error_code error;
+  const auto absolute = fs::absolute(path, error);
+  return error ? path : absolute.lexically_normal().string();
+}
+
+std::string real_path(const std::string& path) {
+  std::error_code error;
+  const auto real = fs::weakly_canonical(fs::absolute(path, error), error);
+  return error ? absolute_path(path) : real.string();
+}
+
+std::vector<ListedFile> siblings_of(const std::string& path) {
+  std::error_code ignored;
+  auto files = regular_files(entries_of(fs::path(absolute_path(path)).parent_path(), ignored));
+  // Within one tick of the clock, the higher number is the older file.
+  std::ranges::sort(files, [](auto& a, auto& b) {
+    return a.status.modified != b.status.modified ? a.status.modified < b.status.modified : ::strverscmp(a.path.c_str(), b.path.c_str()) > 0;
+  });
+  return files;
+}
+
+bool is_rotation_of(std::string_view path, std::string_view other) {
+  const auto name = file_name_of(path), rotated = without_compression_extension(file_name_of(other));
+  if (rotated == name) return file_name_of(other) != name;
+  if (rotated.starts_with(name)) return is_rotation_suffix(rotated.substr(name.size())) || rotated.substr(name.size()) == ".old";
+  const auto stem = name.substr(0, name.rfind('.')), extension = name.substr(stem.size());
+  return rotated.size() > name.size() && rotated.starts_with(stem) && rotated.ends_with(extension) &&
+         is_rotation_suffix(rotated.substr(stem.size(), rotated.size() - name.size()));
+}
+
+bool has_same_pattern(std::string_view path, std::string_view other) {
+  const auto pattern_of = [](std::string_view each) {
+    std::string pattern(without_compression_extension(file_name_of(each)));
+    std::erase_if(pattern, [](char c) { return c >= '0' && c <= '9'; });
+    return pattern.erase(pattern.find_last_not_of(".-_") + 1);
+  };
+  return pattern_of(path) == pattern_of(other);
+}
+
+std::vector<std::string> rotated_from(const std::string& path) {
+  const auto name = file_name_of(path);
+  std::error_code ignored;
+  auto entries = entries_of(fs::path(absolute_path(path)).parent_path(), ignored);
+  std::erase_if(entries, [name](auto& each) { return !file_name_of(each).starts_with(name) || !is_rotation_suffix(file_name_of(each).substr(name.size())); });
+  auto files = regular_files(std::move(entries));
+  std::ranges::sort(files, {}, [](auto& file) { return file.status.modified; });
+  std::vector<std::string> paths;
+  for (auto& file : files) paths.push_back(std::move(file.path));
+  return paths;
+}
+
+}  // namespace flexi::connectors::file

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Which files an address names, and which files rotation has made of a name.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/file/open_file.hpp"
+#include "core/result.hpp"
+
+namespace flexi::connectors::file {
+
+struct ListedFile {
+  std::string path;
+  FileStatus status;
+};
+
+/// Standard input or output ("-"), a pipe or a device.
+bool is_stream(const std::string& path);
+/// Whether the path is a folder, or has wildcards and is not itself the name of a file.
+bool names_several(const std::string& path);
+/// The regular files that a path names, in natural order: "part-2" before "part-10". A folder's hidden files and subfolders are left out.
+/// @return not_found if there are none, unless the path is a folder
+core::Result<std::vector<ListedFile>> list_files(const std::string& path);
+/// Whether a source with this path would read that file, also if it does not exist yet.
+bool would_read(const std::string& path, const std::string& file);
+
+std::string absolute_path(const std::string& path);
+/// With symbolic links resolved, as far as it exists.
+std::string real_path(const std::string& path);
+
+/// The regular files in the folder of `path`, last modified last.
+std::vector<ListedFile> siblings_of(const std::string& path);
+/// Compares the file names. "app.log" may become "app.log.1", "app.log-20261221", "app.2026-12-21.log" or "app.log.old", each also compressed.
+bool is_rotation_of(std::string_view path, std::string_view other);
+/// Whether two file names differ only in numbers and compression.
+bool has_same_pattern(std::string_view path, std::string_view other);
+/// The uncompressed files that have a number or date appended to `path`, last modified last.
+std::vector<std::string> rotated_from(const std::string& path);
+
+}  // namespace flexi::connectors::file

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "connectors/file/read_options.hpp"
+#include "core/source.hpp"
+
+namespace flexi::connectors::file {
+
+// Source::run() for the two kinds of input. Errors begin with the file's name.
+
+/// A file, a folder or a pattern. A file that cannot be read does not hold up the others.
+core::Result<void> read_files(const std::string& path, const ReadOptions& options, core::Intake& intake);
+/// Standard input ("-"), a pipe or a device.
+core::Result<void> read_stream(const std::string& path, const ReadOptions& options, core::Intake& intake);
+
+}  // namespace flexi::connectors::file

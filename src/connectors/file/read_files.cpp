@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "connectors/file/file_reading.hpp"
+#include "connectors/file/tracked_files.hpp"
+
+namespace flexi::connectors::file {
+
+using core::Result;
+using LastRecord = RecordReader::LastRecord;
+
+namespace {
+
+constexpr std::chrono::milliseconds kFilePollInterval{200};
+/// A later change within the same tick of the file system's clock would leave the stamp as it is.
+constexpr std::chrono::milliseconds kClockTick{50};
+constexpr std::chrono::seconds kFileStallTime{5};
+/// A slow worker may write to a rotated file long after the rotation. A deleted file holds disk space while it is open.
+constexpr std::chrono::seconds kKeepOpen{3600}, kKeepDeletedOpen{60};
+constexpr std::size_t kMaxOpenFiles = 256, kMaxRotatedFiles = 64;
+/// A followed file up to this size is compared in full whenever it changes.
+constexpr std::int64_t kMaxComparedBytes = 4 << 20;
+
+std::chrono::nanoseconds idle_time(const FileStatus& status) { return std::chrono::system_clock::now() - status.changed; }
+
+class FilesReader {
+ public:
+  FilesReader(const std::string& path, const ReadOptions& options, core::Intake& intake)
+      : path_(path), options_(options), intake_(intake), files_(path, options.follow, intake) {}
+
+  Result<void> run() {
+    for (bool first = true; !intake_.stopping(); first = false) {
+      if (auto scanned = files_.scan(); scanned) {
+        intake_.report_connected();
+      } else {
+        scanned.error().message = path_ + ": " + scanned.error().message;
+        if (!options_.follow || scanned.error().kind != core::ErrorKind::not_found) return scanned;
+        if (first) intake_.report_notice(scanned.error().message + "; waiting for it");
+      }
+      const bool busy = read_round();
+      push();
+      if (!options_.follow) break;
+      close_idle_files();
+      if (busy) continue;
+      intake_.report_caught_up();
+      intake_.sleep(kFilePollInterval);
+    }
+    if (failure_ && !(refused_ || intake_.stopping())) return *failure_;
+    return core::ok();
+  }
+
+ private:
+  /// @return whether there may be more at once
+  bool read_round() {
+    done_ = total_ = 0;
+    for (const auto& file : files_.all()) total_ += file.status && !is_read(file) ? file.status->size : 0;
+    bool busy = false;
+    for (auto& file : files_.all()) {
+      if (refused_ || intake_.stopping()) break;
+      busy |= file.displaced_at.has_value() && intake_.sleep(kClockTick);
+      if (!file.status || file.mark.identity.empty()) continue;
+      // While it is open, a log can be followed wherever rotation moves it.
+      if (options_.follow && !file.file && !files_.names_several() && open(file)) file.examined_stamp = 0;
+      if (is_read(file)) continue;
+      const auto result = options_.follow ? follow(file) : read_to_end(file);
+      if (result) busy |= result.value();
+      else refuse(file, result.error());
+      if (!options_.follow || open_count() > kMaxOpenFiles) close(file);
+      done_ += file.status->size;
+    }
+    return busy;
+  }
+
+  static bool is_read(const TrackedFile& file) {
+    const auto stamp = file.status->stamp();
+    return stamp == file.mark.stamp || (stamp == file.examined_stamp && !file.reader);
+  }
+
+  void refuse(TrackedFile& file, const core::Error& error) {
+    if (error.kind == core::ErrorKind::cancelled) return;
+    file.close_reader();
+    const bool reported = std::exchange(file.examined_stamp, file.status->stamp()) != 0;
+    if (options_.follow ? !reported : failure_.has_value()) intake_.report_notice("warning: " + error.message);
+    else if (!options_.follow) failure_ = error;
+  }
+
+  static std::string shown_path(const TrackedFile& file) { return file.path.empty() ? file.mark.name : file.path; }
+
+  static Result<void> open(TrackedFile& file) {
+    if (file.file) return core::ok();
+    auto opened = open_to_read(file.path);
+    if (!opened) return core::not_found(shown_path(file) + ": can't be read: " + std::strerror(errno));
+    if (identity_of(opened) != file.mark.identity) return core::unavailable(shown_path(file) + ": it was replaced while it was being opened");
+    file.file = std::move(opened);
+    return core::ok();
+  }
+
+  /// @return false if the content has changed
+  Result<bool> open_reader(TrackedFile& file) {
+    FLEXI_TRY(open(file));
+    const auto path = file.mark.rotated ? file.mark.name : shown_path(file);  // its extension decides the format
+    auto reader =
+        std::make_unique<RecordReader>(file.file, RecordReader::Context{intake_, options_, path, file.mark.file + " " + std::to_string(file.mark.begun),
+                                                                        files_.names_several(), [this] { return push(); }});
+    FLEXI_TRY(const bool unchanged, reader->resume(file.mark.position));
+    if (unchanged) file.reader = std::move(reader);
+    return unchanged;
+  }
+
+  void report_resumption(TrackedFile& file) {
+    const auto position = file.reader->position();
+    if (position.offset > 0 && file.mark.since < started_ && file.examined_stamp == 0 && !file.mark.rotated)
+      intake_.report_notice(file.path + ": resuming at line " + std::to_string(position.lines + 1));
+  }
+
+  Result<bool> read_to_end(TrackedFile& file) {
+    FLEXI_TRY(const bool unchanged, open_reader(file));
+    if (!unchanged) {
+      files_.restart(file);
+      FLEXI_TRY(open_reader(file));
+    }
+    auto& reader = *file.reader;
+    FLEXI_TRY(bool more, reader.fill());
+    if (reader.has_unparsed()) report_resumption(file);
+    while (more && !refused_ && !intake_.stopping()) {
+      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()), static_cast<std::uint64_t>(total_));
+      FLEXI_TRY(reader.parse(More::coming));
+      FLEXI_TRY(more, reader.fill());
+    }
+    if (more) return false;
+    const bool may_grow = !reader.input().is_compressed();
+    const auto last = !may_grow || !reader.has_unparsed() ? LastRecord::take : has_writer(file.file) == true ? LastRecord::leave : LastRecord::take_if_valid;
+    FLEXI_TRY(reader.parse(More::none, last));
+    if (!refused_ && idle_time(*file.status) > kClockTick) file.mark.stamp = file.status->stamp();
+    return false;
+  }
+
+  /// Reads what the file had at the last scan. @return whether there was anything, or its content has changed
+  Result<bool> follow(TrackedFile& file) {
+    if (file.reader && file.current_mark().position.fragment > 0) file.close_reader();
+    const bool is_new_reader = !file.reader;
+    FLEXI_TRY(const bool unchanged, is_new_reader ? open_reader(file) : is_unchanged(file));
+    if (!unchanged) return displace(file);
+    auto& reader = *file.reader;
+    if (is_new_reader) report_resumption(file);
+    bool busy = false;
+    for (bool more = true; more && !refused_ && !intake_.stopping();) {
+      const auto before = file.current_mark().position;
+      FLEXI_TRY(more, reader.fill());
+      // Checked after the read: a truncated file may already have grown past our position.
+      if (!reader.input().is_compressed() && !ends_as_before(file, before)) return displace(file);
+      FLEXI_TRY(reader.parse(More::coming));
+      busy |= more;
+      if (!file.mark.rotated && !reader.input().is_compressed() && reader.input().position() >= file.status->size) break;
+      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()), static_cast<std::uint64_t>(total_));
+    }
+    if (refused_ || intake_.stopping()) return true;
+    file.examined_stamp = file.status->stamp();
+    if (!busy) {
+      FLEXI_TRY(finish_idle(file));
+    }
+    return busy;
+  }
+
+  Result<bool> is_unchanged(TrackedFile& file) {
+    const auto& position = file.current_mark().position;
+    const bool has_grown = file.status->size > file.reader->input().position();
+    if (file.status->stamp() == file.examined_stamp || (position.offset > kMaxComparedBytes && (has_grown || file.mark.rotated))) return true;
+    return TextBuffer(file.file, ByteInput::Kind::file).resume(position, [this] { return intake_.stopping(); });
+  }
+
+  static bool ends_as_before(const TrackedFile& file, const Position& position) {
+    const auto tail = bytes_at(file.file, position.offset - static_cast<std::int64_t>(position.tail), position.tail);
+    return size_of(file.file) >= file.reader->input().position() && checksum_of(tail) == position.checksum;
+  }
+
+  /// The next scan looks for the content elsewhere.
+  static bool displace(TrackedFile& file) {
+    file.close_reader();
+    file.mark.identity.clear();
+    return true;
+  }
+
+  /// A file that the source's path names alone may get the rest of its last line at any time. Others end when their writer has closed them.
+  Result<void> finish_idle(TrackedFile& file) {
+    auto& reader = *file.reader;
+    const auto idle = idle_time(*file.status);
+    if (reader.has_unparsed() && idle > kFileStallTime) {
+      const bool has_ended = (file.mark.rotated || files_.names_several()) && has_writer(file.file) != true;
+      FLEXI_TRY(reader.parse(has_ended ? More::none : More::stalled, file.mark.rotated ? LastRecord::take : LastRecord::take_if_valid));
+    }
+    if (!reader.has_unparsed() && idle > kClockTick && !refused_) file.mark.stamp = file.status->stamp();
+    reader.shrink();
+    return core::ok();
+  }
+
+  void close_idle_files() {
+    auto& files = files_.all();
+    auto rotated = static_cast<std::size_t>(std::ranges::count_if(files, [](auto& file) { return file.mark.rotated; }));
+    for (auto next = files.begin(); next != files.end();) {
+      auto& file = *next++;
+      if (!file.file || !file.status || !is_read(file)) continue;
+      const bool is_surplus = file.mark.rotated && rotated > kMaxRotatedFiles;
+      const bool is_idle = idle_time(*file.status) > (file.status->is_deleted ? kKeepDeletedOpen : kKeepOpen);
+      if (!is_surplus && (!is_idle || has_writer(file.file) == true)) continue;
+      if (file.mark.rotated) files_.forget(file), --rotated;
+      else if (files_.names_several() || file.status->is_deleted) close(file);
+    }
+  }
+
+  std::size_t open_count() {
+    return files_.all().size() <= kMaxOpenFiles ? 0 : static_cast<std::size_t>(std::ranges::count_if(files_.all(), [](auto& file) { return bool(file.file); }));
+  }
+
+  static void close(TrackedFile& file) {
+    if (file.mark.rotated) return;
+    if (file.reader && file.mark.stamp != file.status->stamp()) file.examined_stamp = 1;  // examined again, but not announced again
+    file.close_reader();
+    file.file = OpenFile();
+  }
+
+  bool push() {
+    refused_ = refused_ || !intake_.push(files_.checkpoint());
+    return !refused_;
+  }
+
+  const std::string& path_;
+  const ReadOptions& options_;
+  core::Intake& intake_;
+  TrackedFiles files_;
+  const core::Timestamp started_ = std::chrono::system_clock::now();
+  std::optional<core::Error> failure_;
+  std::int64_t done_ = 0, total_ = 0;
+  bool refused_ = false;  ///< the intake takes no more
+};
+
+}  // namespace
+
+Result<void> read_files(const std::string& path, const ReadOptions& options, core::Intake& intake) { return FilesReader(path, options, intake).run(); }
+
+}  // namespace flexi::connectors::file

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/file/read_options.hpp"
+
+#include "connectors/file/csv_parser.hpp"
+#include "runtime/text/charset.hpp"
+
+namespace flexi::connectors::file {
+
+void ReadOptions::describe(runtime::OptionVisitor& v) {
+  v.field("follow", follow, "Wait for more lines and new files, as tail -F does");
+  v.field("format", format, "lines (the default), jsonl, json, csv, tsv, or auto: by each file's extension", {.one_of = kFormatNames});
+  v.field("charset", charset, "The encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252");
+  v.field("delimiter", delimiter, "CSV: the character between cells, or tab; detected by default");
+  v.field("header", header, "CSV: whether the first row names the columns");
+  v.field("skip", skip, "CSV: the number of lines above the table; -1 detects a title", {.least = -1, .most = 1000});
+  v.field("columns", columns, "CSV: column names, separated by commas, which replace those of the header");
+  v.field("quotes", quotes, "CSV: whether cells may be quoted; with no, quotation marks are ordinary characters");
+  v.field("types", types, "CSV: typed columns, as in total:number,paid:boolean; the types are text, number, integer, boolean, date and json");
+  cells.describe(v);
+}
+
+core::Result<void> ReadOptions::check() const {
+  if (!charset.empty() && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
+    return core::invalid_argument("the charset " + charset + " is not known: there are iso-8859-1, windows-1252 and the like; UTF-8 and UTF-16 need no name");
+  FLEXI_TRY(parse_delimiter(delimiter));
+  FLEXI_TRY(parse_cell_types(types));
+  const bool has_csv_options = !(delimiter + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header || !quotes || skip >= 0;
+  if (has_csv_options && format != "auto" && !is_table(format_named(format, {})))
+    return core::invalid_argument("has options for CSV, but another format: add format=csv");
+  return cells.check();
+}
+
+}  // namespace flexi::connectors::file

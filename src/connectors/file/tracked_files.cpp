@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/file/tracked_files.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <unordered_map>
+
+namespace flexi::connectors::file {
+
+using core::Result;
+
+namespace {
+
+/// A file that is being rewritten or copied is given time to reach its final content.
+constexpr std::chrono::milliseconds kQuietTime{500}, kMaxSettleTime{2000};
+/// The marks of files that have been removed, in case they return.
+constexpr std::size_t kMaxVanished = 1000;
+
+bool is_quiet(const FileStatus& status, std::chrono::milliseconds time) { return std::chrono::abs(std::chrono::system_clock::now() - status.changed) > time; }
+std::string folder_of(const std::string& path) { return std::filesystem::path(path).parent_path().string(); }
+
+}  // namespace
+
+const Mark& TrackedFile::current_mark() {
+  if (reader) mark.position = reader->position();
+  return mark;
+}
+
+void TrackedFile::close_reader() {
+  current_mark();
+  reader.reset();
+}
+
+TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake) : path_(std::move(path)), follow_(follow), intake_(intake) {
+  auto saved = Checkpoint::decode(intake.checkpoint());
+  forgotten_until_ = saved.forgotten_until;
+  for (auto& mark : saved.marks) {
+    if (mark.name.empty()) mark.name = absolute_path(path_);
+    if (follow_ || !mark.rotated) files_.push_back({std::move(mark)});
+  }
+}
+
+std::string TrackedFiles::checkpoint() {
+  auto bytes = Checkpoint::begin_encoding(forgotten_until_);
+  for (auto& file : files_) Checkpoint::append(bytes, file.current_mark());
+  return bytes;
+}
+
+Result<void> TrackedFiles::scan() {
+  several_ = file::names_several(path_);
+  auto listed = list_files(path_);
+  if (listed && listed.value().size() > kMaxFiles)
+    return core::invalid_argument("names more than " + std::to_string(kMaxFiles) + " files: use a narrower pattern");
+  auto unknown = match_by_identity(listed ? std::move(listed).value() : std::vector<ListedFile>());
+
+  // A file that has been compressed in place is its own successor.
+  const auto key_of = [this](const std::string& path) { return several_ ? absolute_path(std::string(without_compression_extension(path))) : ""; };
+  std::map<std::string, const ListedFile*> successors;
+  for (const auto& file : unknown) successors.emplace(key_of(file.path), &file);
+  std::set<const ListedFile*> not_new;
+  for (auto next = files_.begin(); next != files_.end();) {
+    const auto file = next++;
+    if (!file->path.empty()) continue;
+    const auto found = file->mark.rotated ? successors.end() : successors.find(key_of(file->mark.name));
+    const auto* successor = found == successors.end() ? nullptr : found->second;
+    if (successor) successors.erase(found);
+    if (!resolve_displaced(file, successor)) not_new.insert(successor);
+  }
+
+  std::set<std::string> identities;
+  for (const auto& file : files_)
+    if (!unknown.empty()) identities.insert(file.mark.identity);
+  for (const auto& file : unknown) {
+    if (not_new.contains(&file) || may_be_rotation_in_progress(file) || !identities.insert(file.status.identity).second) continue;
+    files_.push_back({new_mark(absolute_path(file.path), file.status)});
+    bind(files_.back(), file, true);
+  }
+  // Lines may have been written to an empty log and rotated away between two scans.
+  for (auto file = files_.begin(); follow_ && !several_ && file != files_.end(); ++file)
+    if (!file->path.empty() && !file->mark.rotated && file->current_mark().position.offset == 0 && file->mark.since != core::Timestamp{})
+      add_missed_rotations(file, file->mark, file->mark.since, file->mark.name);
+  forget_vanished();
+  if (!follow_) files_.sort([](auto& a, auto& b) { return ::strverscmp(a.path.c_str(), b.path.c_str()) < 0; });
+  if (!listed) return listed.error();
+  return core::ok();
+}
+
+std::vector<ListedFile> TrackedFiles::match_by_identity(std::vector<ListedFile> listed) {
+  std::unordered_map<std::string_view, TrackedFile*> by_identity;
+  for (auto& file : files_) {
+    file.path.clear();
+    file.status = file.file ? status_of(file.file) : std::nullopt;
+    by_identity.emplace(file.mark.identity, &file);
+  }
+  std::erase_if(listed, [&](const ListedFile& each) {
+    const auto found = by_identity.find(each.status.identity);
+    if (found == by_identity.end()) return false;
+    auto& file = *found->second;
+    if (file.path.empty()) bind(file, each, !file.mark.rotated || !several_);
+    return true;
+  });
+  return listed;
+}
+
+bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* successor) {
+  auto& file = *displaced;
+  auto& mark = file.mark;
+  const bool was_followed_here = follow_ && (several_ || mark.name == absolute_path(path_));
+  if (!successor && ((file.file && !mark.identity.empty()) || file.searched || !follow_)) return true;
+
+  auto rotated = was_followed_here ? find_by_identity(file) : std::nullopt;
+  const bool is_backup =
+      rotated && folder_of(rotated->path) == folder_of(mark.name) && !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
+  if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) return bind(file, *successor, true), false;
+  if (!rotated && was_followed_here) rotated = find_by_content(file);
+  if (successor && follow_ && (!rotated || is_backup) && !is_quiet(successor->status, kQuietTime)) {
+    if (!file.displaced_at) file.displaced_at = std::chrono::steady_clock::now();
+    if (std::chrono::steady_clock::now() - *file.displaced_at < kMaxSettleTime) return false;
+  }
+
+  if (rotated) {
+    const bool was_current = !std::exchange(mark.rotated, true);
+    bind(file, *rotated, false);
+    if (!file.file) file.file = open_to_read(rotated->path);
+    if (was_current && is_rotation_of(mark.name, rotated->path)) add_missed_rotations(files_.end(), mark, rotated->status.modified, rotated->path);
+  } else if (file.file && !mark.identity.empty()) {
+    mark.rotated = true;  // deleted or moved far away, but still open
+  } else if (successor) {
+    bind(file, *successor, true);
+    restart(file);
+    return false;
+  } else {
+    file.searched = true;
+    file.status.reset();
+    file.file = OpenFile();
+  }
+  return true;
+}
+
+std::optional<ListedFile> TrackedFiles::find_by_identity(const TrackedFile& file) const {
+  if (file.mark.identity.empty() || (file.status && file.status->is_deleted)) return std::nullopt;
+  for (const auto& near : {file.mark.name, file.mark.target})
+    for (auto& sibling : near.empty() ? std::vector<ListedFile>() : siblings_of(near))
+      if (sibling.status.identity == file.mark.identity) return sibling;
+  if (file.file && file.status) return ListedFile{real_path("/proc/self/fd/" + std::to_string(file.file.fd())), *file.status};
+  return std::nullopt;
+}
+
+std::optional<ListedFile> TrackedFiles::find_by_content(TrackedFile& file) const {
+  if (file.current_mark().position.offset == 0) return std::nullopt;
+  for (const auto& near : {file.mark.name, file.mark.target}) {
+    const auto siblings = near.empty() ? std::vector<ListedFile>() : siblings_of(near);
+    for (auto each = siblings.rbegin(); each != siblings.rend(); ++each)
+      if (is_rotation_of(near, each->path) && !is_tracked(*each) && has_content_of(file, each->path)) return *each;
+  }
+  return std::nullopt;
+}
+
+void TrackedFiles::add_missed_rotations(Iterator before, const Mark& of, core::Timestamp after, std::string_view pattern) {
+  for (const auto& sibling : siblings_of(of.name)) {
+    const auto& [path, status] = sibling;
+    if (status.modified < after || status.modified <= forgotten_until_ || !is_rotation_of(of.name, path) || !has_same_pattern(pattern, path)) continue;
+    if (is_tracked(sibling) || (several_ && would_read(path_, path))) continue;
+    const auto uncompressed = std::string(without_compression_extension(path));
+    if (uncompressed != path && status_of(uncompressed)) continue;  // it is being compressed
+    const auto is_its_copy = [&](TrackedFile& file) {
+      return file.mark.rotated && file.current_mark().position.offset > 0 && has_content_of(file, sibling.path);
+    };
+    if (uncompressed != path && std::ranges::any_of(files_, is_its_copy)) continue;
+    auto& file = *files_.insert(before, {new_mark(of.name, status)});
+    file.mark.rotated = true;
+    bind(file, sibling, false);
+    file.file = open_to_read(path);
+  }
+}
+
+bool TrackedFiles::has_content_of(TrackedFile& file, const std::string& path) const {
+  const auto candidate = open_to_read(path);
+  const auto& position = file.current_mark().position;
+  // Without a hash, a few equal bytes prove nothing about an unrelated file.
+  if (!candidate || (!position.hash && position.offset > 0 && !is_rotation_of(file.mark.name, path))) return false;
+  const auto unchanged = TextBuffer(candidate, ByteInput::Kind::file).resume(position, [] { return false; });
+  return unchanged && unchanged.value();
+}
+
+bool TrackedFiles::is_tracked(const ListedFile& file) const {
+  return std::ranges::any_of(files_, [&](auto& each) { return each.mark.identity == file.status.identity; });
+}
+
+bool TrackedFiles::may_be_rotation_in_progress(const ListedFile& file) const {
+  if (!follow_ || !several_) return false;
+  if (const auto uncompressed = std::string(without_compression_extension(file.path)); uncompressed != file.path && status_of(uncompressed)) return true;
+  const auto is_its_original = [&](auto& each) { return each.file && !each.mark.rotated && is_rotation_of(each.mark.name, file.path); };
+  if (is_quiet(file.status, kMaxSettleTime)) return false;
+  const auto original = std::ranges::find_if(files_, is_its_original);
+  if (original == files_.end()) return false;
+  const auto copied = bytes_at(open_to_read(file.path), 0, 1024);
+  return original->mark.identity.empty() || !original->status || original->status->size < std::ssize(copied) ||
+         bytes_at(original->file, 0, copied.size()) == copied;
+}
+
+Mark TrackedFiles::new_mark(const std::string& name, const FileStatus& status) const {
+  Mark mark{.file = status.identity, .identity = status.identity, .name = name, .since = std::chrono::system_clock::now()};
+  for (const auto& file : files_)
+    if (!several_ || file.mark.file == mark.file) mark.begun = std::max(mark.begun, file.mark.begun + 1);
+  return mark;
+}
+
+void TrackedFiles::bind(TrackedFile& file, const ListedFile& to, bool listed) const {
+  auto& mark = file.mark;
+  const bool is_another = mark.identity != to.status.identity;
+  if (is_another) {
+    file.close_reader();
+    file.file = OpenFile();
+    mark.identity = to.status.identity;
+  }
+  if (listed && (is_another || !file.status || mark.rotated) && (!several_ || mark.stamp != to.status.stamp())) {
+    mark.name = absolute_path(to.path);
+    mark.target = follow_ ? real_path(to.path) : "";
+    if (mark.target == mark.name) mark.target.clear();
+  }
+  if (listed) mark.rotated = false;
+  file.path = to.path;
+  file.status = to.status;
+  file.searched = false;
+  file.displaced_at.reset();
+}
+
+void TrackedFiles::restart(TrackedFile& file) {
+  file.close_reader();
+  if (file.mark.position.offset > 0) intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file");
+  auto mark = new_mark(file.mark.name, *file.status);
+  mark.begun = std::max(mark.begun, file.mark.begun + 1);
+  mark.target = file.mark.target;
+  file.mark = std::move(mark);
+  file.examined_stamp = 0;
+}
+
+void TrackedFiles::forget(TrackedFile& file) {
+  if (file.status) forgotten_until_ = std::max(forgotten_until_, file.status->modified);
+  files_.remove_if([&file](auto& each) { return &each == &file; });
+}
+
+void TrackedFiles::forget_vanished() {
+  files_.remove_if([](auto& file) { return file.mark.rotated && file.searched; });
+  auto vanished = static_cast<std::size_t>(std::ranges::count_if(files_, [](auto& file) { return !file.status; }));
+  files_.remove_if([&vanished](auto& file) { return !file.status && vanished > kMaxVanished && vanished--; });
+}
+
+}  // namespace flexi::connectors::file

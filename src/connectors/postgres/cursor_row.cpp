@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/cursor_row.hpp"
+
+#include <algorithm>
+
+#include "core/timestamp.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::milliseconds kCursorTimeout{3'500};
+
+}  // namespace
+
+Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
+  CursorRow cursor;
+  cursor.writer_ = writer;
+  cursor.table_ = pg::quoted_name(table.schema) + ".flexiconnect_cursors";
+  const auto create = "CREATE TABLE " + cursor.table_ + " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
+  const auto ask = [&](const std::string& sql, const std::vector<pg::Value>& values) {
+    auto rows = table.connection->ask(sql, values, kCursorTimeout);
+    if (!rows && table.connection->state() == "42501")
+      rows.error().message = "the table has no column for message ids, and the role may not keep its position in " + cursor.table_ +
+                             ". Add ?upsert= with the table's key, or grant SELECT, INSERT and UPDATE after: " + create;
+    return rows;
+  };
+  FLEXI_TRY(const auto missing, ask("SELECT to_regclass($1::text) IS NULL", {pg::text(cursor.table_)}));
+  if (missing.integer(0, 0) != 0) {
+    FLEXI_TRY(ask(create, {}));
+  }
+  FLEXI_TRY(const auto row,
+            ask("INSERT INTO " + cursor.table_ +
+                    " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING last_offset, accepted_until",
+                {pg::text(cursor.writer_)}));
+  cursor.last_offset_ = row.integer(0, 0);
+  cursor.accepted_until_ = row.integer(0, 1);
+  return cursor;
+}
+
+bool CursorRow::covers(const core::Outgoing& outgoing) const {
+  return static_cast<std::int64_t>(outgoing.offset) <= last_offset_ && core::to_unix_micros(outgoing.accepted_at) <= accepted_until_;
+}
+
+Result<void> CursorRow::advance(Table& table, std::span<const core::Outgoing> records) const {
+  const auto latest = std::ranges::max_element(records, {}, &core::Outgoing::accepted_at)->accepted_at;
+  FLEXI_TRY(table.connection->ask("INSERT INTO " + table_ +
+                                      " AS c VALUES ($1::text, $2::bigint, $3::bigint) ON CONFLICT (writer) DO UPDATE SET last_offset = EXCLUDED.last_offset,"
+                                      " accepted_until = greatest(c.accepted_until, EXCLUDED.accepted_until)",
+                                  {pg::text(writer_), pg::number(static_cast<std::int64_t>(records.back().offset)), pg::number(core::to_unix_micros(latest))},
+                                  kCursorTimeout));
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// For a table without ids or an upsert key, the position of each writer is a row of `flexiconnect_cursors` in the table's schema.
+//
+// Invariant: the row is updated in the transaction that inserts the records, and never passes a rejected record whose outcome is not committed.
+// Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds.
+// Recovery: load() takes the row's lock, so it waits for a transaction whose outcome was unknown.
+
+#include <span>
+#include <string>
+
+#include "connectors/postgres/table.hpp"
+#include "core/destination.hpp"
+
+namespace flexi::connectors::postgres {
+
+class CursorRow {
+ public:
+  /// Creates the table and the row if necessary.
+  static core::Result<CursorRow> load(Table& table, std::string_view writer);
+
+  const std::string& writer() const { return writer_; }
+  /// A data folder that was rolled back reuses offsets, but for records that were accepted later.
+  bool covers(const core::Outgoing& outgoing) const;
+  /// Within the transaction of these records.
+  core::Result<void> advance(Table& table, std::span<const core::Outgoing> records) const;
+
+ private:
+  std::string writer_, table_;
+  std::int64_t last_offset_ = -1, accepted_until_ = 0;  ///< as of load()
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/refusal.hpp"
+
+#include <algorithm>
+
+#include "connectors/postgres/statements.hpp"
+
+namespace flexi::connectors::postgres {
+
+namespace {
+
+constexpr std::chrono::milliseconds kDiagnosisTimeout{1'000};
+
+bool is_too_long(std::string_view text, const Column& column) {
+  const auto characters = std::ranges::count_if(text.substr(0, text.find_last_not_of(' ') + 1), [](char c) { return (c & 0xc0) != 0x80; });
+  return column.max_length > 0 && static_cast<std::size_t>(characters) > column.max_length;
+}
+
+/// The first cell that its column's type refuses.
+std::optional<std::size_t> find_invalid_cell(Table& table, const Target& target, const Row& row) {
+  for (std::size_t i = 0; i < row.columns.size() && !table.connection->is_broken(); ++i) {
+    const auto& column = *row.columns[i];
+    if (!row.cells[i] || is_raw(&column, target)) continue;
+    const auto sql = "SELECT " + converted("$1::text", column) + "::" + column.declared_type + " IS NULL";
+    if (is_too_long(*row.cells[i], column) || !table.connection->ask(sql, {pg::text(std::string(*row.cells[i]))}, kDiagnosisTimeout)) return i;
+  }
+  return std::nullopt;
+}
+
+/// The row's first cell in a column of the constraint or index whose name ends the server's message.
+std::optional<std::size_t> find_constrained_cell(Table& table, const Row& row, std::string_view message) {
+  const auto begin = message.rfind(" (");
+  if (begin == message.npos || !message.ends_with(')')) return std::nullopt;
+  constexpr const char* kSelect = R"(
+SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum IN (
+  SELECT unnest(conkey) FROM pg_constraint WHERE conrelid = $1::oid AND conname = $2::text UNION ALL
+  SELECT unnest(indkey::smallint[]) FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1::oid AND relname = $2::text))";
+  const auto constraint = message.substr(begin + 2, message.size() - begin - 3);
+  const auto names = table.connection->ask(kSelect, {pg::number(table.oid), pg::text(std::string(constraint))}, kDiagnosisTimeout);
+  for (std::size_t i = 0; names && i < row.columns.size(); ++i)
+    for (int name = 0; name < names.value().size(); ++name)
+      if (names.value().text(name, 0) == row.columns[i]->name) return i;
+  return std::nullopt;
+}
+
+}  // namespace
+
+core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error) {
+  auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));  // after "PostgreSQL 23505: "
+  auto cell = sqlstate.starts_with("23") ? find_constrained_cell(table, row, reason) : std::nullopt;
+  if (!cell && (sqlstate.starts_with("22") || sqlstate == "23514")) cell = find_invalid_cell(table, target, row);
+  if (cell && sqlstate == "23505" && target.key.empty() && !target.payload) reason += " (to update existing rows, add ?upsert= with the key's columns)";
+  error.message =
+      cell ? runtime::cell_problem(row.columns[*cell]->name, row.cells[*cell].value_or(""), "is refused: " + reason) : "the table refuses the row: " + reason;
+  if (error.kind != core::ErrorKind::conflict) error.kind = core::ErrorKind::invalid_argument;
+  return error;
+}
+
+}  // namespace flexi::connectors::postgres

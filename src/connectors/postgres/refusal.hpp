@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string_view>
+
+#include "connectors/postgres/row_converter.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Rewrites the server's refusal of one row so that it names the column and the value. It queries the server, outside any transaction.
+core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error);
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/row_converter.hpp"
+
+#include <algorithm>
+
+#include "drivers/wire/content.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+using Kind = runtime::JsonMember::Kind;
+
+namespace {
+
+constexpr std::size_t kIdLength = 32;
+
+bool holds_ids(const Column& column) {
+  const auto& type = column.base_type;
+  const bool holds_text = (column.is_string() && type != "name" && type != "\"char\"") || type == "uuid" || type == "bytea";
+  return holds_text && (column.max_length == 0 || column.max_length >= kIdLength);
+}
+
+bool holds_json(const Column& column) { return column.category == 'U' && column.base_type.starts_with("json"); }
+
+bool is_special_number(std::string_view text) {
+  const auto word = runtime::in_lower_case(runtime::trimmed(text));
+  return word == "nan" || word.ends_with("inf") || word.ends_with("infinity");
+}
+
+}  // namespace
+
+void WriteOptions::describe(runtime::OptionVisitor& v) {
+  v.field("id", id, "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates", {.never_empty = true});
+  v.field("payload", payload, "The column for the message; without it, the message's fields go into the columns of the same names");
+  v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
+  v.field("envelope", envelope, "With no, the payload column gets the message's own value, without its key and headers");
+  cells.describe(v);
+  tls.describe(v);
+}
+
+Result<Target> Target::of(const Table& table, const TableAddress& address, const WriteOptions& options) {
+  const auto refuse = [&](const std::string& why) { return core::unavailable(address.name + ": " + why); };
+  Target target{.id = options.id == WriteOptions::kNoId ? nullptr : table.find(options.id)};
+  for (const auto& name : runtime::parse_list(options.upsert))
+    if (!target.key.emplace_back(table.find_similar(name))) return refuse("the option upsert names the column \"" + name + "\", which the table does not have");
+  if (!target.key.empty()) {
+    if (target.id && (!holds_ids(*target.id) || std::ranges::count(target.key, target.id) > 0)) target.id = nullptr;
+    return target;
+  }
+  const auto name = pg::quoted_name(options.id), alter = ". This would do: ALTER TABLE " + address.table;
+  if (!target.id && options.id != WriteOptions::kDefaultId && options.id != WriteOptions::kNoId)
+    return refuse("the table has no column for the messages' ids" + alter + " ADD COLUMN " + name + " text UNIQUE");
+  if (target.id && !holds_ids(*target.id))
+    return refuse("the column " + name + " is " + target.id->declared_type + ", which cannot hold ids of 32 or more characters" + alter + " ALTER COLUMN " +
+                  name + " TYPE text; if the column is not meant for them, add ?id=none");
+  target.payload = table.find(options.payload);
+  if (target.payload && target.payload->is_generated)
+    return refuse("the column " + pg::quoted_name(options.payload) + " is GENERATED ALWAYS: name another with ?payload=");
+  return target;
+}
+
+Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
+  row_.columns.clear(), row_.cells.clear(), texts_.clear();
+  row_.has_own_id = false;
+  if (target_.payload) {
+    row_.columns.push_back(target_.payload);
+    row_.cells.push_back(payload_cell(outgoing.record));
+  } else {
+    FLEXI_TRY(add_fields(outgoing));
+  }
+  if (target_.id && !row_.has_own_id) row_.columns.push_back(target_.id), row_.cells.emplace_back(outgoing.id);
+  for (const auto* column : target_.key) {
+    const auto index = static_cast<std::size_t>(std::ranges::find(row_.columns, column) - row_.columns.begin());
+    if (index == row_.columns.size() || !row_.cells[index]) return core::invalid_argument("column \"" + column->name + "\": the upsert key has no value");
+  }
+  return core::ok();
+}
+
+std::string_view RowConverter::keep_as_json(std::string_view text) {
+  runtime::append_json_string(texts_.emplace_back(), text);
+  return texts_.back();
+}
+
+RowConverter::Cell RowConverter::payload_cell(const core::Record& record) {
+  if (target_.payload->base_type == "bytea" || (!options_.envelope && !record.value)) return record.value;
+  const auto value = record.value_bytes();
+  if (options_.envelope || !runtime::is_utf8(value)) return keep(drivers::wire::payload_of(record).text);
+  return !holds_json(*target_.payload) || runtime::is_json(value) ? value : keep_as_json(value);
+}
+
+Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
+  if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
+    return core::not_found("the table has no column \"" + options_.payload + "\", so a message must be a JSON object with the fields of a row");
+  const auto& fields = parser_.members();
+  if (!std::ranges::equal(fields, field_names_, {}, &runtime::JsonMember::name)) {
+    FLEXI_TRY(match_columns(fields));
+  }
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    const auto* column = field_columns_[i];
+    if (!column) continue;
+    const auto cell = cell_of(fields[i], *column, outgoing.is_csv_row);
+    if (!cell) return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text, cell.error().message));
+    if (column->is_generated && !(column->is_identity && std::ranges::count(target_.key, column) > 0)) {
+      if (outgoing.is_csv_row && !cell.value()) continue;
+      return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text,
+                                                          column->is_identity
+                                                              ? "is for a GENERATED ALWAYS column (to keep such values, add ?upsert=" + column->name + ")"
+                                                              : "is for a GENERATED ALWAYS column: remove the field"));
+    }
+    if (column == target_.id && cell.value().value_or("").empty()) continue;
+    row_.has_own_id |= column == target_.id;
+    row_.columns.push_back(column);
+    row_.cells.push_back(cell.value());
+  }
+  if (row_.columns.empty() && !target_.id) return core::invalid_argument("the row has no values");
+  return core::ok();
+}
+
+Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>& fields) {
+  std::vector<const Column*> columns;
+  for (const auto& field : fields) {
+    const auto* column = table_.find_similar(field.name);
+    if (!column) return core::not_found("the table has no column \"" + std::string(field.name) + "\"");
+    if (const auto earlier = std::ranges::find(columns, column); earlier != columns.end()) {
+      if (const auto other = fields[static_cast<std::size_t>(earlier - columns.begin())].name; other != field.name)
+        return core::not_found("the fields \"" + std::string(other) + "\" and \"" + std::string(field.name) + "\" both match the column \"" + column->name +
+                               "\"");
+      *earlier = nullptr;
+    }
+    columns.push_back(column);
+  }
+  field_columns_ = std::move(columns);
+  field_names_.clear();
+  for (const auto& field : fields) field_names_.emplace_back(field.name);
+  return core::ok();
+}
+
+Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv) {
+  if (field.kind == Kind::null) return Cell();
+  if (field.kind != Kind::string) return Cell(field.text);
+  if (options_.cells.is_null(field.text)) return Cell();
+  return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
+}
+
+Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, const Column& column, bool is_csv) {
+  if (text.find_first_not_of(" \t") == text.npos && (is_csv || column.category != 'U')) return Cell();
+  if (holds_json(column)) return Cell(is_csv && runtime::is_json(text) ? text : keep_as_json(text));
+  if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
+  const auto& options = options_.cells;
+  if (column.category == 'N' && column.base_type != "money" && !column.base_type.starts_with("reg")) {
+    if (runtime::is_json_number(text) && (options.decimal != "," || text.find('.') == text.npos)) return Cell(text);
+    auto number = runtime::read_number(text, options);
+    if (number) return Cell(keep(std::move(number).value()));
+    if (!is_special_number(text)) return number.error();
+  }
+  const bool is_iso_date = text.size() >= 10 && text[4] == '-' && text[7] == '-';
+  if (column.category == 'D' && !is_iso_date && (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {
+    FLEXI_TRY(auto date, runtime::read_date(text, options));
+    if (date) return Cell(keep(std::move(*date)));
+  }
+  return Cell(text);
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/statements.hpp"
+
+#include <algorithm>
+
+namespace flexi::connectors::postgres {
+
+using pg::quoted_name;
+
+namespace {
+
+/// @param item of a column and its number from 1; empty: it is left out
+std::string list_of(Columns columns, auto item) {
+  std::string list;
+  for (std::size_t i = 0; i < columns.size(); ++i)
+    if (const std::string text = item(*columns[i], std::to_string(i + 1)); !text.empty()) list.append(list.empty() ? "" : ", ").append(text);
+  return list;
+}
+
+std::string names_of(Columns columns) {
+  return list_of(columns, [](auto& column, auto&&) { return quoted_name(column.name); });
+}
+
+std::string given_rows(const Target& target, Columns columns) {
+  const auto arrays =
+      list_of(columns, [&](auto& column, auto&& number) { return "unnest($" + number + (is_raw(&column, target) ? "::bytea[])" : "::text[])"); });
+  return "ROWS FROM (" + arrays + ") WITH ORDINALITY AS given(" + list_of(columns, [](auto&, auto&& number) { return "c" + number; }) + ", ordinal)";
+}
+
+}  // namespace
+
+std::string converted(const std::string& expression, const Column& column) {
+  if (!column.is_structured()) return expression + "::" + column.base_type;
+  return "(SELECT v FROM jsonb_to_record(jsonb_build_object('v', " + expression + "::jsonb)) AS r(v " + column.declared_type + "))";
+}
+
+std::string copy_statement(const TableAddress& address, Columns columns) { return "COPY " + address.table + " (" + names_of(columns) + ") FROM STDIN"; }
+
+std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids) {
+  const bool overrides = std::ranges::any_of(columns, &Column::is_generated);
+  const auto values = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column); });
+  const auto sql = "INSERT INTO " + address.table + " (" + names_of(columns) + (overrides ? ") OVERRIDING SYSTEM VALUE" : ")") + " SELECT " + values +
+                   " FROM " + given_rows(target, columns) + " ORDER BY given.ordinal";
+  if (target.needs_cursor()) return sql;
+  if (target.key.empty()) return sql + " ON CONFLICT (" + quoted_name(target.id->name) + ") DO NOTHING";
+  const auto updates = list_of(columns, [&](auto& column, auto&&) {
+    const bool stays = std::ranges::count(target.key, &column) > 0 || (&column == target.id && !has_own_ids);
+    return stays ? "" : quoted_name(column.name) + " = EXCLUDED." + quoted_name(column.name);
+  });
+  return sql + " ON CONFLICT (" + names_of(target.key) + (updates.empty() ? ") DO NOTHING" : ") DO UPDATE SET " + updates);
+}
+
+std::string conflict_query(const TableAddress& address, const Target& target, Columns columns) {
+  const auto id = "given.c" + std::to_string(std::ranges::find(columns, target.id) - columns.begin() + 1);
+  // Not every type has an equality operator.
+  const auto stored = list_of(columns, [](auto& column, auto&&) { return "t." + quoted_name(column.name); });
+  const auto given = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column) + "::" + column.declared_type; });
+  return "SELECT FROM " + given_rows(target, columns) + " JOIN " + address.table + " AS t ON t." + quoted_name(target.id->name) + " = " +
+         converted(id, *target.id) + " WHERE ROW(" + stored + ")::text <> ROW(" + given + ")::text LIMIT 1";
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A followed log loses and repeats no line, however it is rotated, linked or piped."""
+
+import gzip
+import os
+import shutil
+import time
+
+import pytest
+import running  # noqa: F401, I001  extends the import path
+from copying import copying
+from waiting import eventually
+
+
+class Log:
+    def __init__(self, folder):
+        self.folder, self.path, self.out = folder / "logs", folder / "logs/app.log", folder / "out"
+        self.folder.mkdir()
+        self.written, self.rotations = [], 0
+
+    def write(self, path=None, count=3):
+        with (path or self.path).open("a") as file:
+            for _ in range(count):
+                self.written.append(f"line {len(self.written)}")
+                file.write(self.written[-1] + "\n")
+        time.sleep(0.01)  # files are ordered by their time, which has a tick of several milliseconds
+
+    def read(self):
+        return self.out.read_text().splitlines() if self.out.exists() else []
+
+    def wait(self):
+        eventually(lambda: len(self.read()) >= len(self.written), f"{len(self.written)} lines", seconds=20)
+
+    def next_name(self, pattern):
+        self.rotations += 1
+        return self.folder / pattern.format(self.rotations)
+
+
+def rename(log):
+    log.path.rename(log.next_name("app.log.{}"))
+
+
+def rename_with_date(log):
+    log.path.rename(log.next_name("app-2026-12-0{}.log"))
+
+
+def compress(log):
+    log.next_name("app.log.{}.gz").write_bytes(gzip.compress(log.path.read_bytes()))
+    log.path.unlink()
+
+
+def truncate(log):
+    shutil.copy(log.path, log.next_name("app.log.{}"))
+    os.truncate(log.path, 0)
+
+
+def relink(log):
+    (log.folder / "new").symlink_to(log.next_name("app.{}.log"))
+    (log.folder / "new").rename(log.path)
+
+
+def move_away(log):
+    log.path.rename(log.folder.parent / log.next_name("old-{}").name)
+
+
+def delete(log):
+    log.path.unlink()
+
+
+def start(log, rotate):
+    if rotate is relink:
+        relink(log)
+    log.write()
+
+
+@pytest.mark.parametrize(
+    ("rotate", "source"),
+    [*((rotate, "app.log") for rotate in (rename, compress, truncate, relink, move_away, delete)), (rename, "*.log"), (rename, "*"), (truncate, "*")],
+)
+def test_while_it_runs(tmp_path, rotate, source):
+    log = Log(tmp_path)
+    start(log, rotate)
+    with copying(tmp_path, f"logs/{source}?follow=yes", "out") as copy:
+        for _ in range(2):
+            log.wait()
+            log.write()
+            rotate(log)
+            log.write()
+        log.wait()
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == log.written
+
+
+@pytest.mark.parametrize("rotate", [rename, rename_with_date, compress, truncate, relink])
+@pytest.mark.parametrize("was_empty", [False, True])
+def test_twice_while_it_is_down(tmp_path, rotate, was_empty):
+    log = Log(tmp_path)
+    start(log, rotate)
+    if was_empty:
+        os.truncate(log.path, 0)
+        log.written.clear()
+    with copying(tmp_path, "logs/app.log?follow=yes", "out", "--drain") as copy:
+        copy.finish()
+    for _ in range(2):
+        log.write()
+        rotate(log)
+    log.write()
+    with copying(tmp_path, "logs/app.log?follow=yes", "out") as copy:
+        log.wait()
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == log.written
+
+
+def test_a_slow_worker_writes_to_the_renamed_file(tmp_path):
+    log = Log(tmp_path)
+    log.write()
+    for _ in range(2):
+        with copying(tmp_path, "logs/app.log?follow=yes", "out") as copy:
+            log.wait()
+            if not log.rotations:
+                rename(log)
+            log.write()
+            log.wait()
+            time.sleep(1.5)
+            log.write(log.folder / "app.log.1")
+            log.wait()
+            assert copy.stop() == 0, copy.said()
+        log.write(log.folder / "app.log.1")
+    assert log.read() == log.written[:-3]
+
+
+def test_a_followed_file_that_an_editor_replaces_is_not_repeated(tmp_path):
+    log = Log(tmp_path)
+    log.write()
+    with copying(tmp_path, "logs/app.log?follow=yes", "out") as copy:
+        log.wait()
+        backup = log.path.rename(log.folder / "app.log~")
+        shutil.copy(backup, log.path)
+        log.write()
+        log.wait()
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == log.written
+
+
+def test_a_named_pipe_outlives_its_writers(tmp_path):
+    log = Log(tmp_path)
+    os.mkfifo(log.path)
+    with copying(tmp_path, "logs/app.log?follow=yes", "out") as copy:
+        for _ in range(3):
+            log.write()
+            log.wait()
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == log.written
