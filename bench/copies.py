@@ -3,21 +3,20 @@
 """Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/benchmarks.md describes the method."""
 
 import argparse
-import dataclasses
 import importlib
 import os
 import pathlib
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from typing import Any
 
+import copy_csv
 import flows
 from copy_data import LineCounter, size_of, verify_file, verify_messages, verify_peer, write_input
-from copy_runs import MIB, PEER_PACKAGE, Run, Runner
+from copy_runs import MIB, PEER_PACKAGE, Row, Run, Runner
 from copy_servers import SERVERS, Server
 from processes import table
 
@@ -26,31 +25,8 @@ sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints"
 MESSAGES = 1_000_000
 LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
 FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
-ROWS = [*FILE_ROWS, *SERVERS, "backlog", "latency"]
+ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "backlog", "latency"]
 HEAD = ["copy", "messages", "messages/s", "× peer", "× bare", "× file", "CPU µs each", "peer's", "peak MiB", "state MiB"]
-
-
-@dataclasses.dataclass
-class Row:
-    """The lists have one entry per round. Ratios are taken within a round."""
-
-    title: str
-    count: int
-    ours: list[Run] = dataclasses.field(default_factory=list)
-    peer: list[Run] = dataclasses.field(default_factory=list)
-    bare_seconds: list[float] = dataclasses.field(default_factory=list)
-    file_seconds: list[float] = dataclasses.field(default_factory=list)
-
-    def cells(self) -> list[Any]:
-        others = ([run.seconds for run in self.peer], self.bare_seconds, self.file_seconds)
-        columns = [
-            [self.count / run.seconds for run in self.ours],
-            *([seconds / run.seconds for seconds, run in zip(other, self.ours, strict=False)] for other in others),
-            *([run.cpu_seconds * 1e6 / self.count for run in runs] for runs in (self.ours, self.peer)),
-            [run.peak_mib for run in self.ours],
-            [run.state_mib for run in self.ours],
-        ]
-        return [self.title, f"{self.count:,}", *(statistics.median(column) if column else "–" for column in columns)]
 
 
 def peer_file(file: pathlib.Path) -> dict[str, Any]:
@@ -171,6 +147,8 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
         for name in options.rows:
             if name in FILE_ROWS:
                 rows.append(measure_files(runner, name, count, options.rounds))
+            elif name in copy_csv.ROWS:
+                rows += copy_csv.ROWS[name](runner, count, options.rounds)
             elif name in SERVERS:
                 rows += measure_server(runner, name, options)
     finally:

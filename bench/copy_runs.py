@@ -8,6 +8,7 @@ import pathlib
 import re
 import resource
 import shutil
+import statistics
 import subprocess
 import sys
 import time
@@ -38,6 +39,29 @@ class Run:
     state_mib: float = 0
 
 
+@dataclasses.dataclass
+class Row:
+    """The lists have one entry per round. Ratios are taken within a round."""
+
+    title: str
+    count: int
+    ours: list[Run] = dataclasses.field(default_factory=list)
+    peer: list[Run] = dataclasses.field(default_factory=list)
+    bare_seconds: list[float] = dataclasses.field(default_factory=list)
+    file_seconds: list[float] = dataclasses.field(default_factory=list)
+
+    def cells(self) -> list[Any]:
+        others = ([run.seconds for run in self.peer], self.bare_seconds, self.file_seconds)
+        columns = [
+            [self.count / run.seconds for run in self.ours],
+            *([seconds / run.seconds for seconds, run in zip(other, self.ours, strict=False)] for other in others),
+            *([run.cpu_seconds * 1e6 / self.count for run in runs] for runs in (self.ours, self.peer)),
+            [run.peak_mib for run in self.ours],
+            [run.state_mib for run in self.ours],
+        ]
+        return [self.title, f"{self.count:,}", *(statistics.median(column) if column else "–" for column in columns)]
+
+
 def environment(**more: str) -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")} | more
 
@@ -53,15 +77,15 @@ def children_cpu_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def watch(process: "subprocess.Popen[bytes]", start: float, complete: Callable[[], bool], log: pathlib.Path, *, ends: bool) -> Run:
-    """The clock stops when the destination has all messages. A process that does not end by itself is then stopped."""
+def watch(process: "subprocess.Popen[bytes]", start: float, complete: Callable[[], bool] | None, log: pathlib.Path, *, ends: bool) -> Run:
+    """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that does not end by itself is then stopped."""
     cpu_before, peak = children_cpu_seconds(), 0.0
     try:
         while True:
             running = process.poll() is None
             if running:
                 peak = max(peak, peak_mib(process.pid))
-            if complete():
+            if complete() if complete else process.returncode == 0:
                 break
             if process.returncode or time.monotonic() - start > TIMEOUT_SECONDS:
                 sys.exit(f"the copy did not complete: {log.read_text()}")
@@ -83,7 +107,7 @@ class Runner:
     folder: pathlib.Path
     peer_folder: pathlib.Path | None
 
-    def ours(self, addresses: list[str], complete: Callable[[], bool], stdin: Any = subprocess.DEVNULL) -> Run:
+    def ours(self, addresses: list[str], complete: Callable[[], bool] | None, stdin: Any = subprocess.DEVNULL) -> Run:
         data, log = self.folder / "data", self.folder / "copy.log"
         command = [str(self.binary), "copy", *addresses, "--data-dir", str(data)]
         os.sync()

@@ -186,11 +186,12 @@ def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
         eventually(lambda: len(lines(out)) >= 5, "the first ones have come")
         assert flow.stop() == 0, flow.said()
     system.recreate(system.name)
-    system.put(system.name, numbered(5))
+    again = numbered(5, 1 if system.scheme == "file" else 0)  # a file with the same content is the same file
+    system.put(system.name, again)
     with run(tmp_path, url, f"file://{out}") as flow:
         eventually(lambda: len(lines(out)) >= 10, "those of the new one, too")
         assert flow.stop() == 0, flow.said()
-    assert same(system, lines(out), bodies(numbered(5)) * 2)
+    assert same(system, lines(out), bodies(numbered(5) + again))
 
 
 @every_mode

@@ -8,7 +8,7 @@ import running  # noqa: F401, I001  where the next ones are
 from certificates import Authority
 from copying import append_lines, copy_to_each, copying
 from gate import Gate
-from program import BINARY, clean_environment
+from program import BINARY, clean_environment, run_cli
 from redis_system import Redis
 from system import Message
 from waiting import eventually
@@ -40,6 +40,7 @@ def test_is_stored_once_though_the_answer_was_lost(server, tmp_path):
         addresses = (f"file://{source}?follow=yes", f"redis://127.0.0.1:{gate.port}/answers")
         with copying(tmp_path, *addresses) as copy:
             eventually(lambda: stored.xlen("answers") == 1, "it runs")
+            eventually(lambda: '"waiting":0' in run_cli("copies", "--json", "--data-dir", tmp_path / "data").stdout, "the first answer has passed the gate")
             gate.freeze("down")
             source.write_bytes(b"".join(body + b"\n" for body in bodies(50)))
             eventually(lambda: stored.xlen("answers") > 1, "Redis has stored some")

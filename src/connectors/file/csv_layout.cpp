@@ -135,6 +135,8 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
   if (row.syntax.problem == CsvRows::Row::Problem::unclosed_quote) return core::invalid_argument(where + " has a quote that is not closed");
   if (row.syntax.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument("in " + where + ", " + form.encoding_problem());
   layout.header = row.cells;
+  layout.syntax.padded = row.cells.size() > 1 && std::all_of(row.cells.begin() + 1, row.cells.end(), [](auto& cell) { return cell.starts_with(' '); });
+  for (std::size_t i = 1; layout.syntax.padded && i < row.cells.size(); ++i) layout.header[i].erase(0, 1);
   layout.names = unique_names(row.cells);
   layout.required_cells = row.filled;
   layout.data_begin = row.end;

@@ -49,6 +49,7 @@ void CsvRows::split_plain(std::string_view line) {
   for (auto end = line.find(syntax_.delimiter); end != line.npos && cells_.size() <= max_cells_; end = line.find(syntax_.delimiter)) {
     cells_.emplace_back(line.data(), end);
     line.remove_prefix(end + 1);
+    if (syntax_.padded && line.starts_with(' ')) line.remove_prefix(1);
   }
   cells_.push_back(line);
 }
@@ -91,7 +92,7 @@ CsvRows::LineResult CsvRows::add_line(std::string_view line, std::string_view li
     }
     ends_.push_back(content_.size());
     if (end == line.size()) return LineResult::complete;
-    begin = end + 1;
+    begin = end + (syntax_.padded && line.substr(end + 1).starts_with(' ') ? 2 : 1);
   }
 }
 

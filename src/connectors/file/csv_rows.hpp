@@ -17,6 +17,7 @@ namespace flexi::connectors::file {
 struct CsvSyntax {
   char delimiter = ',';
   bool quotes = true;
+  bool padded = false;  ///< a space after a delimiter belongs to it
 };
 
 /// Lifetime/threads: one thread

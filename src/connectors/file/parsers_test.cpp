@@ -62,6 +62,7 @@ TEST(CsvParser, KnowsWhatSpreadsheetsWrite) {
   EXPECT_THAT(parse_all("a\tb\n1\t2", Format::csv), ElementsAre(R"({"a":"1","b":"2"})"));
   EXPECT_THAT(parse_all("a,a,\n1,2,3,,\n", Format::csv), ElementsAre(R"({"a":"1","column 2":"2","column 3":"3"})"));
   EXPECT_THAT(parse_all("a, b ,\n1, \"2\",\n  \n", Format::csv), ElementsAre(R"({"a":"1","b":"2"})"));
+  EXPECT_THAT(parse_all("a, b, c\n1, 2,3\n\"1\",  2, \" 3\"\n", Format::csv), ElementsAre(R"({"a":"1","b":"2","c":"3"})", R"({"a":"1","b":" 2","c":" 3"})"));
   EXPECT_THAT(parse_all("sep=|\na|b,c,d\n1|2\n", Format::csv), ElementsAre(R"({"a":"1","b,c,d":"2"})"));
   EXPECT_THAT(parse_all("Sales;;\n;;\na;b;c\n1;2;3\n", Format::csv), ElementsAre(R"({"a":"1","b":"2","c":"3"})"));
 }

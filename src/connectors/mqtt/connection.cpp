@@ -6,8 +6,10 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <cerrno>
@@ -106,8 +108,17 @@ Result<std::string> Connection::probe(Server server) {
 /// Without a goodbye where messages wait for their acknowledgement: it would leave behind that.
 Connection::~Connection() {
   if (!client_ || mosquitto_want_write(client_.get())) return;
+  // Closing a socket with unread messages resets the connection, and the server would lose our last acknowledgements.
+  pollfd socket{.fd = ::dup(mosquitto_socket(client_.get())), .events = POLLIN, .revents = 0};
   mosquitto_disconnect(client_.get());
   mosquitto_loop_write(client_.get(), 1);
+  if (socket.fd < 0) return;
+  constexpr int kLingerMilliseconds = 250;
+  std::array<char, 16 * 1024> unread{};
+  const auto until = Clock::now() + 2 * milliseconds(kLingerMilliseconds);
+  while (Clock::now() < until && ::poll(&socket, 1, kLingerMilliseconds) > 0 && ::read(socket.fd, unread.data(), unread.size()) > 0) {
+  }
+  ::close(socket.fd);
 }
 
 Result<void> Connection::begin(const std::string& host, std::chrono::seconds keep, Clock::time_point until) {
