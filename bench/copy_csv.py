@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Copies from CSV, and with a filter."""
+
+import pathlib
+import random
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+
+from copy_data import size_of, verify_file, write_input
+from copy_runs import Row, Run, Runner
+
+COLUMNS = "id bigint PRIMARY KEY, name text, city text, total numeric(10,2), day date"
+
+
+def write_table(folder: pathlib.Path, count: int) -> tuple[pathlib.Path, pathlib.Path]:
+    """A table, and its rows as JSON lines. Every tenth row has a quoted cell."""
+    generator, table, lines = random.Random(count), folder / "in.csv", folder / "wanted.jsonl"
+    with table.open("w") as rows, lines.open("w") as objects:
+        rows.write("id,name,city,total,day\n")
+        for number in range(count):
+            name, total, day = generator.randbytes(12).hex(), f"{number % 9973}.{number % 97:02}", f"2026-{number % 12 + 1:02}-{number % 28 + 1:02}"
+            city = "Frankfurt, Main" if number % 10 == 0 else "Berlin"
+            cell = f'"{city}"' if "," in city else city
+            rows.write(f"{number},{name},{cell},{total},{day}\n")
+            objects.write(f'{{"id":"{number}","name":"{name}","city":"{city}","total":"{total}","day":"{day}"}}\n')
+    return table, lines
+
+
+def copy_to_file(runner: Runner, source: str, wanted: pathlib.Path, *flags: str) -> Run:
+    output, size = runner.folder / "out.jsonl", size_of(wanted)
+    run = runner.ours([source, f"file:{output}", *flags], lambda: size_of(output) >= size)
+    verify_file(output, wanted)
+    for file in (output, *runner.folder.glob(".out.jsonl.*")):
+        file.unlink()
+    return run
+
+
+def measure_lines(runner: Runner, count: int, rounds: int, with_peer: bool = True) -> list[Row]:
+    row, (table, wanted), output = Row("CSV → JSON Lines", count), write_table(runner.folder, count), runner.folder / "peer.jsonl"
+    for _ in range(rounds):
+        row.ours.append(copy_to_file(runner, f"file:{table}?format=csv", wanted))
+        if runner.peer_folder and with_peer:
+            source, destination = {"file": {"path": str(table), "format": "csv"}}, {"file": {"path": str(output), "format": "raw", "fsync": "batch"}}
+            row.peer.append(runner.peer(source, destination, lambda: size_of(output) >= size_of(wanted)))
+            verify_file(output, wanted)
+            output.unlink()
+    table.unlink()
+    wanted.unlink()
+    return [row]
+
+
+def measure_filter(runner: Runner, count: int, rounds: int) -> list[Row]:
+    """The filter passes every second message."""
+    row, given, wanted = Row("file → file, `--when`", count), write_input(runner.folder / "in.jsonl", count), runner.folder / "wanted.jsonl"
+    wanted.write_bytes(b"".join(given.read_bytes().splitlines(keepends=True)[1::2]))
+    for _ in range(rounds):
+        row.ours.append(copy_to_file(runner, f"file:{given}", wanted, "--when", "payload ->> '$.n' % 2 = 1"))
+        row.file_seconds.append(copy_to_file(runner, f"file:{given}", given).seconds)
+    given.unlink()
+    wanted.unlink()
+    return [row]
+
+
+def measure_table(runner: Runner, count: int, rounds: int) -> list[Row]:
+    """The bare client is psql's \\copy. Both are timed until they exit."""
+    from postgres_system import Postgres
+
+    row, (table, lines), server = Row("CSV → postgres", count), write_table(runner.folder, count), Postgres(runner.folder)
+    server.start()
+    try:
+        for _ in range(rounds):
+            server.run(f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS}); CHECKPOINT")
+            start = time.monotonic()
+            subprocess.run(["psql", "-q", server.source("").rstrip("/"), "-c", f"\\copy bare FROM '{table}' CSV HEADER"], check=True)
+            row.bare_seconds.append(time.monotonic() - start)
+            server.run("CHECKPOINT")
+            row.ours.append(runner.ours([f"file:{table}?format=csv", server.destination("ours")], None))
+            if server.run("SELECT count(*), count(*) FILTER (WHERE ours::text = bare::text) FROM ours LEFT JOIN bare USING (id)") != [(count, count)]:
+                sys.exit(f"the table differs from {table}")
+    finally:
+        server.end()
+    table.unlink()
+    lines.unlink()
+    return [row]
+
+
+ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
+    "when": measure_filter,
+    "csv": measure_lines,
+    "csv-large": lambda runner, count, _: measure_lines(runner, 10 * count, 1, with_peer=False),
+    "csv-table": measure_table,
+}
