@@ -83,10 +83,13 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
 }
 
 Result<Shape::Evaluation> Shape::evaluate(const core::Record& record, std::string_view id, std::string_view action) const {
-  runtime::JsonWriter headers;
-  headers.begin_object();
-  for (const auto& header : record.headers) headers.field(header.name, header.value.value_or(""));
-  const auto header_text = headers.end_object().take();
+  std::string header_text = "{}";
+  if (!record.headers.empty()) {
+    runtime::JsonWriter headers;
+    headers.begin_object();
+    for (const auto& header : record.headers) headers.field(header.name, header.value.value_or(""));
+    header_text = headers.end_object().take();
+  }
   const auto or_null = [](std::string_view text) { return text.empty() ? std::string_view() : text; };
   const std::string_view values[] = {record.value_bytes(), or_null(record.key_bytes()), or_null(record.content_type), header_text, id, action};
   const auto value_of = [&values](const Expression& expression, const char* name) -> Result<std::optional<std::string>> {

@@ -7,6 +7,7 @@
 #include "apps/cli/copy_report.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/copy/saved_copies.hpp"
+#include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"

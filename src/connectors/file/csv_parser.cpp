@@ -2,6 +2,7 @@
 #include "connectors/file/csv_parser.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "connectors/file/line_format.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -17,19 +18,17 @@ constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
     {"text", CellType::text},   {"string", CellType::text},     {"number", CellType::number}, {"float", CellType::number}, {"integer", CellType::integer},
     {"int", CellType::integer}, {"boolean", CellType::boolean}, {"bool", CellType::boolean},  {"date", CellType::date},    {"json", CellType::json}};
 
-/// @param text valid UTF-8
-void append_cell_string(std::string& out, std::string_view text) {
-  unsigned char needs_escapes = 0;
-  for (const unsigned char c : text) needs_escapes |= (c < ' ') | (c == '"') | (c == '\\');  // branch-free, so that it is vectorised
-  if (needs_escapes) return runtime::append_json_string(out, text);
-  out += '"';
-  out += text;
-  out += '"';
-}
+constexpr auto kNeedsEscape = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = 0; c < table.size(); ++c) table[c] = c < ' ' || c == '"' || c == '\\';
+  return table;
+}();
 
 /// @return invalid_argument that follows the quoted cell
 Result<void> append_typed(std::string& out, std::string_view cell, CellType type, const runtime::CellOptions& options) {
-  if (type == CellType::boolean) {
+  if (type == CellType::text) {
+    runtime::append_json_string(out, cell);
+  } else if (type == CellType::boolean) {
     const auto flag = runtime::parse_switch(cell == "t" ? "true" : cell == "f" ? "false" : cell);
     if (!flag) return core::invalid_argument("is not true or false");
     out += *flag ? "true" : "false";
@@ -66,10 +65,10 @@ class CsvParser final : public RecordParser {
     if (row.bytes == 0 || (row.problem == CsvRows::Row::Problem::none && is_blank_row(text))) return parsed;
     if (const auto converted = convert(row); !converted) {
       const auto raw = text.substr(0, row.bytes);
-      parsed.value = form_.without_line_end(form_.decode(raw, json_).value_or(raw));
+      parsed.value = form_.without_line_end(form_.decode(raw, scratch_).value_or(raw));
       parsed.defect = defect_ = converted.error().message;
     } else {
-      parsed.value = json_;
+      parsed.value = {json_.data(), size_};
     }
     return parsed;
   }
@@ -96,16 +95,37 @@ class CsvParser final : public RecordParser {
     FLEXI_TRY(check(row));
     const auto& cells = rows_.cells();
     const auto count = cells.size() == layout_.required_cells ? cells.size() : std::max(layout_.required_cells, filled_width(cells));
-    json_.clear();
+    size_ = 0;
     for (std::size_t i = 0; i < count; ++i) {
-      json_ += keys_[i];
-      if (options_.is_null(cells[i]) || (types_[i] != CellType::text && is_blank_cell(cells[i]))) json_ += "null";
-      else if (types_[i] == CellType::text) append_cell_string(json_, cells[i]);
-      else if (const auto typed = append_typed(json_, cells[i], types_[i], options_); !typed)
-        return core::invalid_argument(runtime::cell_problem(layout_.names[i], cells[i], typed.error().message));
+      append(keys_[i]);
+      if (options_.is_null(cells[i]) || (types_[i] != CellType::text && is_blank_cell(cells[i]))) {
+        append("null");
+      } else if (types_[i] != CellType::text || !append_unescaped(cells[i])) {
+        scratch_.clear();
+        if (const auto typed = append_typed(scratch_, cells[i], types_[i], options_); !typed)
+          return core::invalid_argument(runtime::cell_problem(layout_.names[i], cells[i], typed.error().message));
+        append(scratch_);
+      }
     }
-    json_ += '}';
+    append("}");
     return core::ok();
+  }
+
+  // The row is written in place, because std::string::append() is too slow for its many short pieces.
+  char* room_for(std::size_t bytes) {
+    if (size_ + bytes > json_.size()) json_.resize(2 * (size_ + bytes));
+    return json_.data() + size_;
+  }
+  void append(std::string_view text) { size_ += text.copy(room_for(text.size()), text.size()); }
+  /// @return false, and appends nothing, if the string needs escapes
+  bool append_unescaped(std::string_view text) {
+    char* out = room_for(text.size() + 2);
+    bool needs_escapes = false;
+    *out++ = '"';
+    for (const char c : text) needs_escapes |= kNeedsEscape[static_cast<unsigned char>(*out++ = c)];
+    *out = '"';
+    if (!needs_escapes) size_ += text.size() + 2;
+    return !needs_escapes;
   }
 
   const TextForm form_;
@@ -114,7 +134,8 @@ class CsvParser final : public RecordParser {
   const runtime::CellOptions options_;
   std::vector<std::string> keys_;  ///< what precedes each value
   CsvRows rows_;
-  std::string json_, defect_;
+  std::string json_, scratch_, defect_;
+  std::size_t size_ = 0;  ///< of the row in json_
 };
 
 }  // namespace

@@ -46,12 +46,15 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
 
 void CsvRows::split_plain(std::string_view line) {
   cells_.clear();
-  for (auto end = line.find(syntax_.delimiter); end != line.npos && cells_.size() <= max_cells_; end = line.find(syntax_.delimiter)) {
-    cells_.emplace_back(line.data(), end);
-    line.remove_prefix(end + 1);
-    if (syntax_.padded && line.starts_with(' ')) line.remove_prefix(1);
+  const char *begin = line.data(), *const end = begin + line.size();
+  for (const char* at = begin; at != end; ++at) {  // cells are too short for memchr()
+    if (*at != syntax_.delimiter) continue;
+    if (cells_.size() > max_cells_) break;
+    cells_.emplace_back(begin, at);
+    if (syntax_.padded && at + 1 != end && at[1] == ' ') ++at;
+    begin = at + 1;
   }
-  cells_.push_back(line);
+  cells_.emplace_back(begin, end);
 }
 
 std::size_t CsvRows::append_quoted(std::string_view line, std::size_t from) {

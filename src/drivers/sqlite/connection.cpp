@@ -5,6 +5,8 @@
 
 #include <filesystem>
 
+#include "drivers/sqlite/library.hpp"
+
 namespace flexi::drivers::sqlite {
 
 namespace {
@@ -92,8 +94,7 @@ std::string Statement::text(int column) const { return std::string(text_view(col
 bool Statement::is_null(int column) const { return sqlite3_column_type(statement_, column) == SQLITE_NULL; }
 
 core::Result<std::unique_ptr<Connection>> Connection::open(const std::string& path, Mode mode) {
-  // Nobody reads SQLite's own count of its memory, which costs a lock for every block.
-  [[maybe_unused]] static const int uncounted = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+  configure_library();
   FLEXI_TRY(check_whole(path));
   std::unique_ptr<Connection> connection(new Connection);
   int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;

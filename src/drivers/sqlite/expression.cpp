@@ -3,6 +3,9 @@
 
 #include <sqlite3.h>
 
+#include "drivers/sqlite/library.hpp"
+#include "runtime/config/typed_values.hpp"
+
 namespace flexi::drivers::sqlite {
 
 using core::Result;
@@ -25,6 +28,7 @@ int authorize(void*, int action, const char* table, const char* function, const 
 class Expression::Instance {
  public:
   explicit Instance(const std::string& sql) {
+    configure_library();
     if (sqlite3_open_v2(":memory:", &db_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_MEMORY | SQLITE_OPEN_NOMUTEX, nullptr) != SQLITE_OK) return;
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kMostBytes);
     // These declare themselves when first used, which is more than reading.
@@ -49,9 +53,9 @@ class Expression::Instance {
     return core::invalid_argument(more_ ? "holds more than one expression" : std::string("is no SQL expression: ") + sqlite3_errmsg(db_));
   }
 
-  Result<std::optional<std::string>> evaluate(std::span<const std::string_view> values) {
+  Result<std::optional<std::string>> evaluate(std::span<const std::string_view> values, std::span<const std::size_t> used) {
     looks_ = 0;
-    for (std::size_t i = 0; i < values.size(); ++i) {
+    for (const auto i : used) {
       const int index = static_cast<int>(i) + 1;
       if (values[i].data()) sqlite3_bind_text64(statement_, index, values[i].data(), values[i].size(), SQLITE_STATIC, SQLITE_UTF8);
       else sqlite3_bind_null(statement_, index);
@@ -59,6 +63,7 @@ class Expression::Instance {
     const int code = sqlite3_step(statement_);
     Result<std::optional<std::string>> result = std::optional<std::string>();
     if (code != SQLITE_ROW) result = core::invalid_argument(code == SQLITE_INTERRUPT ? "it takes too long" : sqlite3_errmsg(db_));
+    else if (sqlite3_column_type(statement_, 0) == SQLITE_INTEGER) result = std::optional(std::to_string(sqlite3_column_int64(statement_, 0)));
     else if (auto* text = sqlite3_column_text(statement_, 0))
       result = std::optional(std::string(reinterpret_cast<const char*>(text), static_cast<std::size_t>(sqlite3_column_bytes(statement_, 0))));
     sqlite3_reset(statement_);
@@ -83,6 +88,8 @@ Result<std::unique_ptr<Expression>> Expression::compile(std::string_view text, s
   for (std::size_t i = 0; i < columns.size(); ++i) sql.append(i ? ", ?" : "?").append(std::to_string(i + 1)).append(" AS ").append(columns[i]);
   sql += ")";
   std::unique_ptr<Expression> expression(new Expression(std::move(sql)));
+  for (std::size_t i = 0; i < columns.size(); ++i)
+    if (runtime::in_lower_case(text).find(columns[i]) != std::string::npos) expression->used_columns_.push_back(i);
   auto first = std::make_unique<Instance>(expression->sql_);
   FLEXI_TRY(first->prepared());
   expression->idle_.push_back(std::move(first));
@@ -97,7 +104,7 @@ Result<std::optional<std::string>> Expression::evaluate(std::span<const std::str
   }
   if (!instance) instance = std::make_unique<Instance>(sql_);
   FLEXI_TRY(instance->prepared());
-  auto result = instance->evaluate(values);
+  auto result = instance->evaluate(values, used_columns_);
   std::lock_guard lock(mutex_);
   idle_.push_back(std::move(instance));
   return result;

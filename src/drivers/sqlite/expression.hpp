@@ -19,7 +19,7 @@ namespace flexi::drivers::sqlite {
 class Expression {
  public:
   /// @param text    what the user wrote
-  /// @param columns the names that it may use
+  /// @param columns the names that it may use, in lower case
   /// @param around  what is made of its value: "json_quote(%)"
   /// @return invalid_argument with SQLite's words
   static core::Result<std::unique_ptr<Expression>> compile(std::string_view text, std::vector<std::string> columns, std::string_view around = "%");
@@ -33,6 +33,7 @@ class Expression {
   class Instance;
   explicit Expression(std::string sql);
   std::string sql_;
+  std::vector<std::size_t> used_columns_;  ///< only these are bound
   mutable std::mutex mutex_;
   mutable std::vector<std::unique_ptr<Instance>> idle_;  ///< as many as have run at once
 };

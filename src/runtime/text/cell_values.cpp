@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstdio>
 
-#include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::runtime {
@@ -86,8 +85,6 @@ Result<void> CellOptions::check() const {
   if (!decimal.empty() && decimal != "." && decimal != ",") return core::invalid_argument("option decimal must be a point or a comma");
   return core::ok();
 }
-
-bool CellOptions::is_null(std::string_view cell) const { return !null.empty() && trimmed(cell) == null; }
 
 bool is_json_number(std::string_view text) {
   take_prefix(text, "-");

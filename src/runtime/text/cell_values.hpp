@@ -9,6 +9,7 @@
 
 #include "core/result.hpp"
 #include "runtime/config/options.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::runtime {
 
@@ -17,7 +18,7 @@ struct CellOptions {
   void describe(OptionVisitor& v);
   /// @return invalid_argument
   core::Result<void> check() const;
-  bool is_null(std::string_view cell) const;
+  bool is_null(std::string_view cell) const { return !null.empty() && trimmed(cell) == null; }
 };
 
 /// Whether the text is a number in JSON's syntax.

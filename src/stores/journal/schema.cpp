@@ -90,10 +90,12 @@ std::vector<std::string> compress_batches(const core::Transaction& transaction) 
     const auto bytes = row.batch->bytes();
     const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
     auto& compressed = all.emplace_back(bound, '\0');
-    // If a sample barely shrinks, the highest acceleration reduces LZ4 to a copy.
-    constexpr int kSampleBytes = 16 << 10, kHighestAcceleration = 65'537;
-    const bool incompressible = size > 4 * kSampleBytes && LZ4_compress_default(bytes.data(), compressed.data(), kSampleBytes, bound) > kSampleBytes * 4 / 5;
-    compressed.resize(LZ4_compress_fast(bytes.data(), compressed.data(), size, bound, incompressible ? kHighestAcceleration : 1));
+    // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest acceleration reduces LZ4 to a copy.
+    constexpr int kSampleBytes = 16 << 10, kBulkAcceleration = 16, kHighestAcceleration = 65'537;
+    int acceleration = size > 4 * kSampleBytes ? kBulkAcceleration : 1;
+    if (acceleration > 1 && LZ4_compress_fast(bytes.data(), compressed.data(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)
+      acceleration = kHighestAcceleration;
+    compressed.resize(LZ4_compress_fast(bytes.data(), compressed.data(), size, bound, acceleration));
   }
   return all;
 }
