@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A MongoDB of a test's own on a free port, in a temporary folder: mongod where it is on PATH, else FerretDB with SQLite, built by go.
+"""A MongoDB of a test's own on a free port, in a temporary folder: mongod from PATH or conda-forge, else FerretDB with SQLite, built by go.
 
     mongodb.py run -- COMMAND …        runs COMMAND with a server; its environment is below
     mongodb.py check                   says why there can be none here, if so
@@ -21,6 +21,7 @@ import argparse
 import contextlib
 import ctypes
 import fcntl
+import functools
 import json
 import os
 import pathlib
@@ -40,24 +41,52 @@ from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised
 
 FERRETDB = "github.com/FerretDB/FerretDB@v1.24.2"
+MONGODB = "mongodb=7"
 BUILD_SECONDS = 600  # 75 from nothing, with everything to be fetched
 START_SECONDS = 60
 STOP_SECONDS = 20
 USER, PASSWORD = "admin", "password"
 
 
+def cache_folder(name):
+    folder = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests" / name
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
+
+
+@functools.cache
+def mongod():
+    """The one on PATH, or one that micromamba installs once. None if neither runs here, or FLEXI_TEST_FERRETDB is set."""
+    if os.environ.get("FLEXI_TEST_FERRETDB"):
+        return None
+    if (found := shutil.which("mongod")) or not shutil.which("micromamba"):
+        return found
+    folder = cache_folder(MONGODB.replace("=", "-"))
+    program = folder / "prefix/bin/mongod"
+    with (folder / "lock").open("w") as lock, contextlib.suppress(OSError, subprocess.SubprocessError):
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not program.exists():
+            install = ["micromamba", "create", "--yes", "--prefix", folder / "prefix", "--channel", "conda-forge", MONGODB]
+            subprocess.run(install, capture_output=True, timeout=BUILD_SECONDS, check=True)
+        subprocess.run([program, "--version"], capture_output=True, timeout=START_SECONDS, check=True)
+        return str(program)
+    return None
+
+
 def why_not():
     """Why there can be no server here; none: there can, unless the build fails."""
-    if shutil.which("mongod") or go():
+    if mongod() or go():
         return None
     return "not run: no MongoDB here (neither mongod nor go, which builds FerretDB; or set FLEXI_TEST_MONGO_URI)"
 
 
 def cannot():
     """What the server of the tests can't serve, in words for the last lines of a run."""
-    if shutil.which("mongod") or "FLEXI_TEST_MONGO_URI" in os.environ:
+    if "FLEXI_TEST_MONGO_URI" in os.environ:
         return []
-    return ["not run: replica sets and their elections (FerretDB has none)", "not run: $text searches of a server (FerretDB has none; their statements are checked)"]
+    if mongod():
+        return [f"MongoDB: {mongod()}"]
+    return ["MongoDB: FerretDB", "not run: replica sets and their elections (FerretDB has none)", "not run: $text searches of a server (FerretDB has none; their statements are checked)"]
 
 
 class Unavailable(Exception):
@@ -66,8 +95,7 @@ class Unavailable(Exception):
 
 def ferretdb():
     """The program, built once."""
-    folder = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests" / FERRETDB.replace("/", "_")
-    folder.mkdir(parents=True, exist_ok=True)
+    folder = cache_folder(FERRETDB.replace("/", "_"))
     program = folder / "ferretdb"
     with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -101,6 +129,8 @@ def plan(folder):
     """What a server in `folder` will be, before it is."""
     ports = Ports()
     made = {"folder": str(folder), "port": ports.take(), "tls": ports.take()}
+    if mongod():
+        made["tls"] = made["port"]  # it takes both on one port
     made["url"] = f"mongodb://{USER}:{PASSWORD}@127.0.0.1:{made['port']}/"
     made["status"] = str(folder / "status")
     return made, ports
@@ -139,7 +169,7 @@ class Supervisor:
         make_certificates(self.folder / "tls")
         both = self.folder / "tls/both.pem"
         both.write_text((self.folder / "tls/server.pem").read_text() + (self.folder / "tls/server.key").read_text())
-        self.mongod = shutil.which("mongod")
+        self.mongod = mongod()
         self.program = self.mongod or ferretdb()
         self.server = None
 

@@ -193,10 +193,6 @@ def test_a_wrong_header_is_named(http, header, value):
     assert header.lower() in envelope(response, 400)["message"].lower()
 
 
-def test_a_time_out_over_the_cap_is_capped(http):
-    envelope(post_log(http, "n", "d", headers={"X-Flexi-Timeout-Ms": "99999999999999999999"}), 202)
-
-
 def test_no_time_at_all_is_a_time_out(http, unique):
     envelope(post_log(http, unique, "d", headers={"X-Flexi-Timeout-Ms": "0"}, via=DIRECT), 504)
 

@@ -335,6 +335,12 @@ def test_a_deadline_holds_for_a_silent_service(make_instance, service):
         envelope(ask(client, {}, via="http"), 202)
 
 
+def test_a_timeout_over_the_cap_is_capped(make_instance, service):
+    with instance_for(make_instance, service.url, {"FLEXI_HTTP_MAX_TIMEOUT": "40s"}).client() as client:
+        envelope(ask(client, {}, via="http", headers={"X-Flexi-Timeout-Ms": "99999999999999999999"}), 202)
+    assert 10_000 < int(service.requests[0]["headers"]["x-flexi-timeout-ms"]) <= 40_000, "above the default, and within the cap"
+
+
 def test_the_queue_tries_again_until_it_is_done(make_instance, service):
     service.script.extend([(503, b"", {}), "cut", (500, b'{"error":true,"message":"hiccup"}', {}), (429, b"", {"Retry-After": "0"}), (200, b"<html>", {})])
     with instance_for(make_instance, service.url).client() as client:

@@ -31,14 +31,14 @@ def race(client, **plan):
 
 @pytest.mark.parametrize("ack", ["stored", "accepted"])
 def test_every_transport_is_raced_and_stores_each_message_once(http, unique, ack):
-    first, *progress, last = race(http, ways=WAYS, payload={"name": unique, "data": "four"}, ack=ack, rate=40, seconds=1, in_flight=8)
+    first, *progress, last = race(http, ways=WAYS, payload={"name": unique, "data": "four"}, ack=ack, rate=40, seconds=1, in_flight=64)
     assert first["type"] == "started" and [way["via"] for way in first["ways"]] == WAYS
     assert progress and {event["type"] for event in progress} == {"progress"}
     assert last["type"] == "done"
     for begun, way in zip(first["ways"], last["ways"], strict=True):
-        # What is due while all places are taken, and is not begun before the end, is missed: on a slow machine some are.
+        # There is a place for every call, so none is missed however slow the machine is.
         sent = way["sent"]
-        assert sent + way["missed"] == 40 and way["answered"] == sent > 0 and way["errors"] == 0, way
+        assert way["answered"] == sent == 40 and way["missed"] == way["errors"] == 0, way
         assert way["copies_stored"] == sent and way["unfinished"] == 0, way
         assert sum(way["buckets"]) == sent and len(way["buckets"]) == len(first["bounds_ms"]) + 1
         assert 0 < way["p50_ms"] <= way["p95_ms"] <= way["p99_ms"]

@@ -74,7 +74,8 @@ awaitable<Result<std::string>> catch_up(TransferStores from, ExportWriter& file)
   core::LogQuery spanned{.since = state.span.oldest + kNext, .until = state.span.newest + kNext};
   auto there = co_await from.logs->count(std::move(spanned), a_call());
   if (!there && there.error().kind != core::ErrorKind::deadline_exceeded) co_return there.error();
-  if (!there || there.value() > state.span.younger || state.counts.logs == 0) co_return std::string("log entries have come between those that it has");
+  if (!there) co_return std::string("counting the log entries to check it took too long");
+  if (there.value() > state.span.younger || state.counts.logs == 0) co_return std::string("log entries have come between those that it has");
   // No checkpoint until all of them are in the file: cut short once more, it does this once more.
   core::LogQuery newer{.since = state.span.newest + kNext, .limit = kPage};
   AfterPage nothing = [](const std::string&) -> Result<void> { return core::ok(); };

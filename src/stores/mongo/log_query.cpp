@@ -10,6 +10,7 @@
 
 #include "runtime/text/search_terms.hpp"
 #include "stores/mongo/document.hpp"
+#include "stores/mongo/text_search.hpp"
 
 namespace flexi::stores::mongo {
 
@@ -135,21 +136,22 @@ core::Result<LogWords> read_words(std::string_view q) {
     auto pattern = pattern_of(term, Accents::ignored);
     if (pattern.size() > kLongestPattern) pattern = pattern_of(term, Accents::counted);
     words.patterns.push_back(std::move(pattern));
-    if (term.goes_on) continue;
-    for (auto& word : term.words.empty() ? std::vector{term.text} : term.words) words.text_search += (words.text_search.empty() ? "\"" : " \"") + word + "\"";
   }
+  words.text_searches = text_searches_of(terms);
   words.nothing = !is_utf8(q);
   return words;
 }
 
+Bson make_text_filter(std::string_view search) {
+  Bson filter, text;
+  text.text("$search", search);
+  filter.document("$text", text);
+  return filter;
+}
+
 Bson make_filter(const core::LogQuery& query, const LogWords& words, const LogRange& range, const std::optional<LogPosition>& after, bool dated,
                  Match match) {
-  Bson filter;
-  if (match == Match::whole_words && !words.text_search.empty()) {
-    Bson search;
-    search.text("$search", words.text_search);
-    filter.document("$text", search);
-  }
+  Bson filter = match == Match::whole_words && !words.text_searches.empty() ? make_text_filter(words.text_searches.front()) : Bson();
   if (query.name) filter.text("name", *query.name);
   if (query.trace) filter.text("trace_id", core::to_string(*query.trace));
   for (auto& [field, values] : query.texts) {
@@ -168,7 +170,7 @@ Bson make_filter(const core::LogQuery& query, const LogWords& words, const LogRa
     filter.document("created_at", time).document("_id", id);
   } else {
     Bson date, none;
-    date.text("$type", "date");
+    date.date("$gte", std::numeric_limits<std::int64_t>::min());  // unlike $type, a negated range can use the index
     none.document("$not", date);
     if (after) id.id("$lt", after->id);
     filter.document("created_at", none).document("_id", id);

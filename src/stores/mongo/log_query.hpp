@@ -29,7 +29,8 @@ core::Result<LogPosition> from_cursor(std::string_view cursor);
 /// runtime::SearchTerms in MongoDB's words.
 struct LogWords {
   std::vector<std::string> patterns;  ///< a regular expression for each term, for PCRE and RE2 alike
-  std::string text_search;            ///< for $text, which knows whole words only; empty: it can't help
+  /// Each is a $text search that finds at least the entries that hold all terms as whole words. Empty if the index cannot help.
+  std::vector<std::string> text_searches;
   bool nothing = false;               ///< no entry holds what is no UTF-8
 };
 /// @return invalid_argument for too many
@@ -47,6 +48,8 @@ struct LogRange {
 /// Terms are looked for entry by entry, whole words by the text index first.
 enum class Match { terms, whole_words };
 
+Bson make_text_filter(std::string_view search);
+/// With Match::whole_words it uses the first of the text searches.
 /// @param after  the position that the page comes after, where there is one
 /// @param dated  entries with a time, or those without
 Bson make_filter(const core::LogQuery& query, const LogWords& words, const LogRange& range, const std::optional<LogPosition>& after, bool dated,

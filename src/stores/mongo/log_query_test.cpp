@@ -96,9 +96,19 @@ TEST(Filter, AsksTheTextIndexForWholeWordsOnly) {
     return make_filter(query, read_words(q).value(), {}, std::nullopt, true, match).json();
   };
   EXPECT_EQ(filter("order 17", Match::terms).find("$text"), std::string::npos);
-  EXPECT_NE(filter("order 17", Match::whole_words).find(R"("$text" : { "$search" : "\"order\" \"17\"" })"), std::string::npos) << filter("order 17", Match::whole_words);
+  EXPECT_NE(filter("order 17", Match::whole_words).find(R"("$text" : { "$search" : "order" })"), std::string::npos) << filter("order 17", Match::whole_words);
   EXPECT_EQ(filter("ord*", Match::whole_words).find("$text"), std::string::npos);
   EXPECT_NE(filter("order", Match::whole_words).find("$regularExpression"), std::string::npos) << "$text alone finds more";
+}
+
+TEST(Filter, ListsTheTokensThatTheTextIndexMayHave) {
+  using Searches = std::vector<std::string>;
+  const auto searches = [](const std::string& q) { return read_words(q).value().text_searches; };
+  EXPECT_EQ(searches("17 order"), (Searches{"order", "17"}));
+  EXPECT_EQ(searches("error_code"), (Searches{"error error_code", "code error_code"}));
+  EXPECT_EQ(searches("-user_id=7"), (Searches{"user user_id user_id_7", "id user_id user_id_7", "7 user_id_7"}));
+  EXPECT_EQ(searches("Stra\u00dfe"), (Searches{"strasse stra\u00dfe"}));
+  EXPECT_EQ(searches("Ma\u00dfstab"), (Searches{"massstab mas\u00dftab ma\u00dfstab"}));
 }
 
 TEST(Filter, TakesATextForWhatItIs) {

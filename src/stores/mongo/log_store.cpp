@@ -20,6 +20,7 @@ using core::Result;
 namespace {
 
 constexpr int kIndexNotFound = 27, kMaxTimeExpired = 50;
+constexpr std::int64_t kCommonWord = 5'000;            ///< entries; counting stops here
 constexpr std::chrono::milliseconds kPatience{1'000};  ///< for parts of words, where whole ones can be had from an index
 
 /// Collects entries until the page is full.
@@ -130,6 +131,7 @@ class Store final : public MongoLogStore {
     core::CallContext context;
   };
   Result<core::LogPage> page(Session& session, const Search& search, const std::optional<LogPosition>& after);
+  Result<core::LogPage> read_by_rarest_word(Session& session, Search search, const std::optional<LogPosition>& after);
   Result<core::LogPage> read_page(Session& session, const Search& search, std::optional<LogPosition> after, Match match, std::chrono::milliseconds time);
   Result<bool> fill(Session& session, const Search& search, std::optional<LogPosition> after, bool dated, Match match, std::chrono::milliseconds time,
                     PageBuilder& page);
@@ -168,16 +170,32 @@ core::awaitable<Result<core::LogPage>> Store::list(core::LogQuery query, core::C
 Result<core::LogPage> Store::page(Session& session, const Search& search, const std::optional<LogPosition>& after) {
   if (search.words.nothing) return core::LogPage{};
   const auto time = time_for(search.context);
-  const bool has_index = upkeep_->has_text_index() && !search.words.text_search.empty();
+  const bool has_index = upkeep_->has_text_index() && !search.words.text_searches.empty();
   if (!has_index) return read_page(session, search, after, Match::terms, time);
   if (!after || !after->whole_words) {
     auto page = read_page(session, search, after, Match::terms, search.query.since ? time * 3 / 4 : std::min(kPatience, time / 2));
     if (page || session.code() != kMaxTimeExpired) return page;
   }
-  auto page = read_page(session, search, after, Match::whole_words, time_for(search.context));
+  auto page = read_by_rarest_word(session, search, after);
   if (page || session.code() != kIndexNotFound) return page;
   upkeep_->text_index_is_gone();
   return read_page(session, search, after, Match::terms, time_for(search.context));
+}
+
+/// MongoDB reads every entry that has any word of a search, so it is asked for one word only. The patterns check the others.
+Result<core::LogPage> Store::read_by_rarest_word(Session& session, Search search, const std::optional<LogPosition>& after) {
+  auto& searches = search.words.text_searches;
+  std::int64_t fewest = kCommonWord;
+  for (std::size_t i = 0; searches.size() > 1 && i < searches.size() && fewest > 0; ++i) {
+    FindOptions how{.limit = fewest, .time = time_for(search.context), .anywhere = true};
+    how.projection.small_integer("_id", 1);
+    std::int64_t found = 0;
+    FLEXI_TRY(session.find(options_.collection, make_text_filter(searches[i]), how, [&](Fields) { return ++found, Next::more; }));
+    if (found >= fewest) continue;
+    fewest = found;
+    std::swap(searches.front(), searches[i]);
+  }
+  return read_page(session, search, after, Match::whole_words, time_for(search.context));
 }
 
 Result<core::LogPage> Store::read_page(Session& session, const Search& search, std::optional<LogPosition> after, Match match, std::chrono::milliseconds time) {

@@ -259,6 +259,22 @@ TEST_F(MongoLogStoreTest, WritesAskForTheMajorityAndTheJournal) {
   EXPECT_NE(statement.find(R"("ordered" : false)"), std::string::npos) << statement;
 }
 
+TEST_F(MongoLogStoreTest, IndexBuildsDoNotWaitForEveryMember) {
+  auto store = open();
+  ASSERT_TRUE(eventually([&] { return gate->asked("createIndexes", options.collection) > 0; }));
+  const auto statement = gate->statements("createIndexes", options.collection).front();
+  EXPECT_NE(statement.find(R"("commitQuorum" : "majority")"), std::string::npos) << statement;
+}
+
+TEST_F(MongoLogStoreTest, AServerWithoutCommitQuorumsGetsItsIndexes) {
+  gate->answer("createIndexes", options.collection, R"({"ok": 0.0, "code": 2, "errmsg": "Standalones can't specify commitQuorum"})", "commitQuorum");
+  auto store = open();
+  ASSERT_TRUE(eventually([&] { return gate->asked("createIndexes", options.collection) > 1; }));
+  const auto statement = gate->statements("createIndexes", options.collection).at(1);
+  EXPECT_EQ(statement.find("commitQuorum"), std::string::npos) << statement;
+  EXPECT_NE(statement.find("created_at_-1_created_us_-1__id_-1"), std::string::npos) << statement;
+}
+
 /// What a server with a text index says, one that has no time to look for parts of words.
 struct MongoTextIndex : MongoLogStoreTest {
   void has_index() {
@@ -272,7 +288,7 @@ struct MongoTextIndex : MongoLogStoreTest {
     const auto failure = wait(store.list({.q = "some words"}, {})).error();
     if (failure.kind == ErrorKind::unavailable) return false;  // a connection was given up, and is made again
     EXPECT_EQ(failure.kind, ErrorKind::deadline_exceeded);
-    return gate->statements("find", options.collection).back().find(R"("$text" : { "$search" : "\"some\" \"words\"" })") != std::string::npos;
+    return gate->statements("find", options.collection).back().find(R"("$text" : { "$search" : "words" })") != std::string::npos;
   }
 };
 

@@ -14,11 +14,24 @@ namespace {
 
 constexpr std::chrono::hours kRepeatsKept(24 * 90);
 constexpr std::chrono::milliseconds kDoubtHold(60'000);  ///< by then no statement of a connection that broke is on its way any more
+constexpr std::chrono::minutes kLongestIndexPause(30);
 constexpr std::int64_t kRemovedAtOnce = 1'000;
 constexpr int kNoSuchCollection = 26, kIndexConflict = 85, kIndexKeyConflict = 86;
 
 /// Whether the server itself said no. Without a word of it nobody knows yet.
 bool is_refused(const Session& session) { return session.code() != 0 && !session.unreachable(); }
+
+/// By default a build waits for every voting member, also for one that is down. Standalone servers and MongoDB 4.2 refuse a quorum.
+Result<void> create_index(Session& session, const std::string& collection, Bson index) {
+  std::vector<Bson> one;
+  one.push_back(std::move(index));
+  Bson by_majority, plain;
+  by_majority.text("createIndexes", collection).array("indexes", one).text("commitQuorum", "majority");
+  auto made = session.command(by_majority);
+  if (made || !is_refused(session)) return made;
+  plain.text("createIndexes", collection).array("indexes", one);
+  return session.command(plain);
+}
 
 }  // namespace
 
@@ -105,7 +118,7 @@ void Upkeep::keep_house() {
   while (pause(std::min<std::chrono::milliseconds>(parts_.options.housekeeping_interval, std::chrono::milliseconds(200)), nullptr)) {
     if (!parts_.health.well() || Clock::now() < next) continue;
     auto session = parts_.server.session();
-    if (!indexed_) index(session);
+    if (!indexed_ && Clock::now() >= next_index_) index(session);
     if (auto done = clean(session); !done) tell_of_failure(done.error());
     next = Clock::now() + parts_.options.housekeeping_interval;
   }
@@ -114,8 +127,14 @@ void Upkeep::keep_house() {
 /// An index may take hours, and a connection waits for no more than seconds: the server goes on, and is asked again until it has it.
 void Upkeep::index(Session& session) {
   auto made = make_indexes(session);
-  if (made) return;
-  if (session.code() != 0 || session.unreachable()) return tell_of_failure(made.error());
+  if (made || session.code() != 0 || session.unreachable()) {
+    index_pause_ = {};
+    if (!made) tell_of_failure(made.error());
+    return;
+  }
+  // Each abandoned call keeps waiting on the server until the build ends.
+  index_pause_ = std::min<std::chrono::milliseconds>(std::max(2 * index_pause_, parts_.options.housekeeping_interval), kLongestIndexPause);
+  next_index_ = Clock::now() + index_pause_;
   if (!told_of_building_) parts_.log.info("MongoDB is making indexes, searches read entry by entry meanwhile", {{"detail", made.error().detail}});
   told_of_building_ = true;
 }
@@ -126,13 +145,10 @@ Result<void> Upkeep::make_index(Session& session, const std::string& collection,
     if ((c >= 'a' && c <= 'z') || c == '_' || c == '1' || c == '-') name += c;
     else if (c == ':' || c == ',') name += '_';
   }
-  Bson command, index;
+  Bson index;
   index.document("key", keys).text("name", name);
   if (sparse) index.boolean("sparse", true);
-  std::vector<Bson> one;
-  one.push_back(std::move(index));
-  command.text("createIndexes", collection).array("indexes", one);
-  auto made = session.command(command);
+  auto made = create_index(session, collection, std::move(index));
   if (made || !is_refused(session)) return made;
   // Somebody's own index of the same fields does as well; and one that is refused leaves all others of use.
   if (session.code() != kIndexConflict && session.code() != kIndexKeyConflict)
@@ -175,13 +191,10 @@ Result<void> Upkeep::make_indexes(Session& session) {
 /// Without stemming and stop words, as the embedded store searches; and without a field that names a document's language, for that of
 /// another program's documents may hold anything.
 Result<void> Upkeep::make_text_index(Session& session) {
-  Bson keys, index, command;
+  Bson keys, index;
   keys.text("name", "text").text("data", "text");
   index.document("key", keys).text("name", "flexi_text").text("default_language", "none").text("language_override", "flexi_language");
-  std::vector<Bson> one;
-  one.push_back(std::move(index));
-  command.text("createIndexes", parts_.options.collection).array("indexes", one);
-  auto made = session.command(command);
+  auto made = create_index(session, parts_.options.collection, std::move(index));
   if (made || !is_refused(session)) return made;
   parts_.log.info("MongoDB has no text index, searches match entry by entry", {{"detail", made.error().detail}});
   return core::ok();

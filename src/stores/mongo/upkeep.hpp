@@ -61,6 +61,8 @@ class Upkeep {
   std::atomic<bool> indexed_{false};
   std::atomic<bool> has_text_index_{false};
   bool told_of_building_ = false, told_of_late_ledger_ = false;  ///< of one thread each
+  std::chrono::milliseconds index_pause_{0};                     ///< the housekeeper's, like next_index_
+  LedgerAccount::Clock::time_point next_index_{};
   std::atomic<LedgerAccount::Clock::rep> up_since_{0};
   std::thread watcher_, housekeeper_;
 };

@@ -25,7 +25,7 @@ core::Error overloaded(const char* what) {
 
 }  // namespace
 
-ObjectId Writer::Entry::place() const { return place_of(record.id, attempt); }
+ObjectId Writer::Entry::place() const { return original ? *original : place_of(record.id, attempt); }
 
 Writer::Writer(Parts parts) : parts_(std::move(parts)) {
   batches_ = parts_.metrics.counter("flexi_mongodb_batches_total", "Bulk inserts into MongoDB");
@@ -118,9 +118,36 @@ void Writer::store(Batch& batch) {
   }
   if (!parts_.health.well()) return fail(todo, {parts_.health.why(), 0, false});
   auto session = parts_.server.session();
+  if (auto found = find_originals(session, todo); !found) return fail(todo, {found.error(), session.code(), session.unreachable()});
   for (int round = 0; !todo.empty() && round < kRounds; ++round) todo = look_up(session, insert(session, todo));
   fail(todo, {core::unavailable("MongoDB has no place for the entry", "its _id is taken, and what took it is not found"), 0, false});
   count_repeats(session, batch);
+}
+
+/// Another program's document is exported with its _id as the id, and without a journey. It gets that _id back, unless an earlier
+/// release has imported it under a hash.
+Result<void> Writer::find_originals(Session& session, const std::vector<Entry*>& entries) {
+  std::multimap<ObjectId, Entry*> by_hash;
+  std::vector<ObjectId> hashes;
+  for (auto* entry : entries) {
+    const auto& record = entry->record;
+    if (!record.moved || !record.hops.empty() || record.trace_id != core::TraceId{}) continue;
+    const auto original = ObjectId::from_hex(record.id.str());
+    if (!original || original->hex() != record.id.str()) continue;
+    hashes.push_back(entry->place());
+    by_hash.emplace(hashes.back(), entry);
+    entry->original = original;
+  }
+  if (hashes.empty()) return core::ok();
+  Bson filter, in;
+  in.ids("$in", hashes);
+  filter.document("_id", in);
+  FindOptions how;
+  how.projection.small_integer("_id", 1);
+  return session.find(parts_.options.collection, filter, how, [&](Fields there) {
+    for (auto [at, last] = by_hash.equal_range(there.id("_id").value_or(ObjectId{})); at != last; ++at) at->second->original.reset();
+    return Next::more;
+  });
 }
 
 /// @return those whose place was taken
@@ -188,7 +215,7 @@ std::vector<Writer::Entry*> Writer::look_up(Session& session, const std::vector<
     auto [first, last] = by_place.equal_range(there.id("_id").value_or(ObjectId{}));
     for (auto at = first; at != last; at = by_place.erase(at)) {
       auto& entry = *at->second;
-      if (is_message(there, entry.record.id)) compare(entry, there);
+      if (entry.original || is_message(there, entry.record.id)) compare(entry, there);
       else if (++entry.attempt < kPlaces) again.push_back(&entry);
       else entry.result = core::unavailable("MongoDB has no place for the entry", "all its _ids are taken by others");
     }
@@ -206,7 +233,8 @@ std::vector<Writer::Entry*> Writer::look_up(Session& session, const std::vector<
 }
 
 void Writer::compare(Entry& entry, Fields there) {
-  const auto differs = [&](auto& field) { return there.text(field.name.data()).value_or("") != entry.record.*field.text; };
+  const auto stored = read_record(entry.place(), there);
+  const auto differs = [&](auto& field) { return stored.*field.text != entry.record.*field.text; };
   if (std::any_of(std::begin(core::kLogTexts), std::end(core::kLogTexts), differs)) {
     entry.result = core::conflict("the id " + entry.record.id.str() + " belongs to another log entry");
     return;

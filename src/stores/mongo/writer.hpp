@@ -47,6 +47,7 @@ class Writer {
     std::shared_ptr<std::atomic<bool>> left;  ///< the caller has
     std::size_t bytes = 0;
     unsigned attempt = 0;                     ///< of its place
+    std::optional<ObjectId> original{};       ///< the _id of an imported document that another program wrote
     std::optional<core::Result<core::Appended>> result{};
     std::optional<ObjectId> repeats{};        ///< it was there already, here; how it came then:
     core::Via first_via = core::Via::automatic;
@@ -61,6 +62,7 @@ class Writer {
   void work();
   Batch take();
   void store(Batch& batch);
+  core::Result<void> find_originals(Session& session, const std::vector<Entry*>& entries);
   std::vector<Entry*> insert(Session& session, const std::vector<Entry*>& entries);
   void fail(const std::vector<Entry*>& entries, const Failure& failure);
   std::vector<Entry*> look_up(Session& session, const std::vector<Entry*>& taken);

@@ -113,17 +113,46 @@ TEST(Gob, WhatMakesNoSenseEndsTheStream) {
   EXPECT_EQ(read_payload(kPayloadType + kPayloadType).problem, "gob: duplicate type received");
 }
 
-TEST(Gob, EveryCutAndEveryWrongByteIsSurvived) {
-  for (const auto& whole : {kRequestType + kRequest + kPayloadType + kPayload, kStrange}) {
+/// Skips values until the reader stops, and counts them.
+Step skip_values(GobReader& reader, int& count) {
+  auto step = reader.next({});
+  for (; step == Step::value || step == Step::mismatch; step = reader.next({})) ++count;
+  return step;
+}
+
+const std::pair<std::string, int> kStreamsAndValues[] = {{kRequestType + kRequest + kPayloadType + kPayload, 2}, {kStrange, 1}};
+
+TEST(Gob, EveryCutWaitsForTheRest) {
+  for (const auto& [whole, values] : kStreamsAndValues)
+    for (std::size_t at = 0; at < whole.size(); ++at) {
+      GobReader reader(4096);
+      int count = 0;
+      reader.incoming().append(whole.substr(0, at));
+      ASSERT_EQ(skip_values(reader, count), Step::need_more) << at;
+      ASSERT_LT(count, values) << at;
+      reader.incoming().append(whole.substr(at));
+      ASSERT_EQ(skip_values(reader, count), Step::need_more) << at;
+      ASSERT_EQ(count, values) << at;
+    }
+}
+
+TEST(Gob, EveryWrongByteIsReadOrRefusedWithAReason) {
+  for (const auto& [whole, values] : kStreamsAndValues) {
+    int refused = 0;
     for (std::size_t at = 0; at < whole.size(); ++at)
       for (const int flip : {1, 0x80, 0xff}) {
         auto bytes = whole;
         bytes[at] = static_cast<char>(bytes[at] ^ flip);
         GobReader reader(4096);
         reader.incoming().append(bytes);
-        for (int i = 0; i < 10 && (reader.next({}) == Step::value); ++i) {
-        }
+        int count = 0;
+        if (skip_values(reader, count) != Step::malformed) continue;
+        ++refused;
+        ASSERT_FALSE(reader.problem().empty()) << at;
+        reader.incoming().append(whole);
+        ASSERT_EQ(reader.next({}), Step::malformed) << "a broken stream stays broken: " << at;
       }
+    EXPECT_GT(refused, 0);
   }
 }
 
