@@ -78,6 +78,9 @@ class Destination {
   /// How many cells it has escaped so that spreadsheets do not run them as formulas. Any thread.
   virtual std::uint64_t escaped_cells() const { return 0; }
 
+  /// How many records it has left out because it already had their ids, if it can tell. Any thread.
+  virtual std::uint64_t skipped_records() const { return 0; }
+
   /// As Source::probe().
   virtual Result<std::string> probe() { return unimplemented("is not tried"); }
 };

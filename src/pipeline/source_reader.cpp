@@ -239,6 +239,8 @@ void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
 
 void SourceReader::report_notice(std::string_view text) {
   if (spec_.notice) spec_.notice(text);
+  else if (text.find("warning: ") != text.npos)
+    environment_.log.warning("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
   else environment_.log.info("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
 }
 

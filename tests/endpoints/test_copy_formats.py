@@ -215,3 +215,43 @@ def test_an_unclosed_quote_does_not_block_a_followed_file(tmp_path):
     with copying(tmp_path, "a.csv?follow=yes", "out") as copy:
         eventually(lambda: (tmp_path / "out").exists() and json_lines((tmp_path / "out").read_bytes()) == [{"id": "2", "name": "b"}], "the next row")
         assert "a.csv:2: a quote is not closed" in copy.said()
+
+
+def test_a_padded_preamble_is_not_the_header(tmp_path):
+    (tmp_path / "a.csv").write_text("Account;DE12;\nOwner;Ann;\n;;\nDate;Text;Amount\n01.02.2026;x;1,5\n")
+    done = run_copy(tmp_path, "a.csv", "-")
+    assert json_lines(done.stdout) == [{"Date": "01.02.2026", "Text": "x", "Amount": "1,5"}] and "the header is in line 4" in done.said
+
+
+def test_a_comment_as_the_header_draws_a_warning(tmp_path):
+    (tmp_path / "a.csv").write_text("# exported, by tool\nid,n\n1,a\n")
+    assert "add ?skip=1" in run_copy(tmp_path, "a.csv", "-", "--peek").said
+    assert json_lines(run_copy(tmp_path, "a.csv?delimiter=,?skip=1", "-").stdout) == [{"id": "1", "n": "a"}]
+
+
+def test_the_header_of_a_concatenated_export_is_not_data(tmp_path):
+    (tmp_path / "a.csv").write_text("\ufeffid,n\n1,a\n\ufeffid,n\n2,b\n")
+    done = run_copy(tmp_path, "a.csv", "-", status=1)
+    assert [row["id"] for row in json_lines(done.stdout)] == ["1", "2"] and "a.csv:3: the row repeats the header" in done.said
+
+
+@pytest.mark.parametrize("name", ["a.xlsx", "a.csv.bz2", "a.tar.gz"])
+def test_spreadsheets_and_archives_are_refused(tmp_path, name):
+    (tmp_path / "in").write_text("1\n")
+    assert "are not supported" in run_copy(tmp_path, "in", name, status=1).said and not (tmp_path / name).exists()
+    (tmp_path / name).write_bytes(b"PK\x03\x04\n")
+    done = run_copy(tmp_path, name, "-", status=1)
+    assert "are not supported" in done.said and done.stdout == b""
+
+
+def test_a_rotated_table_keeps_its_format(tmp_path):
+    (tmp_path / "a.csv.2026-12-21.1").write_text("id,n\n1,a\n")
+    assert json_lines(run_copy(tmp_path, "a.csv*", "-").stdout) == [{"id": "1", "n": "a"}]
+
+
+def test_utf8_is_not_appended_to_a_table_in_another_encoding(tmp_path):
+    (tmp_path / "in").write_text('{"name":"ö"}\n')
+    (tmp_path / "out.csv").write_bytes(b"name\nM\xfcller\n")
+    with copying(tmp_path, "in", "out.csv") as copy:
+        eventually(lambda: "is not UTF-8" in copy.said(), "it refuses the file")
+    assert (tmp_path / "out.csv").read_bytes() == b"name\nM\xfcller\n"

@@ -151,3 +151,10 @@ def test_new_files_are_picked_up(tmp_path):
             eventually(lambda count=count: out.exists() and len(out.read_text().splitlines()) == count, "the file's row")
         assert copy.stop() == 0, copy.said()
     assert json_lines(out.read_bytes()) == [{"n": "1"}, {"n": "2"}]
+
+
+def test_a_preview_does_not_suppress_the_copy(tmp_path):
+    (tmp_path / "a.csv").write_text("a,b\n1,2\n")
+    run_copy(tmp_path, "a.csv", "out.jsonl", "--peek", "--shape", "payload -> 'a'")
+    run_copy(tmp_path, "a.csv", "out.jsonl")
+    assert json_lines((tmp_path / "out.jsonl").read_bytes()) == ["1", {"a": "1", "b": "2"}]

@@ -8,7 +8,7 @@ import time
 
 import pytest
 import running  # noqa: F401, I001  extends the import path
-from copying import copying
+from copying import copying, run_copy
 from waiting import eventually
 
 
@@ -75,7 +75,13 @@ def start(log, rotate):
 
 @pytest.mark.parametrize(
     ("rotate", "source"),
-    [*((rotate, "app.log") for rotate in (rename, compress, truncate, relink, move_away, delete)), (rename, "*.log"), (rename, "*"), (truncate, "*")],
+    [
+        *((rotate, "app.log") for rotate in (rename, compress, truncate, relink, move_away, delete)),
+        (rename, "*.log"),
+        (rename, "*"),
+        (truncate, "*"),
+        (compress, "*"),
+    ],
 )
 def test_while_it_runs(tmp_path, rotate, source):
     log = Log(tmp_path)
@@ -151,3 +157,47 @@ def test_a_named_pipe_outlives_its_writers(tmp_path):
             log.wait()
         assert copy.stop() == 0, copy.said()
     assert log.read() == log.written
+
+
+@pytest.mark.parametrize("rotate", [rename, compress, truncate])
+@pytest.mark.parametrize("follow", ["no", "yes"])
+def test_a_pattern_that_includes_the_rotated_files_repeats_nothing(tmp_path, rotate, follow):
+    log = Log(tmp_path)
+    log.write()
+    for _ in range(3):
+        run_copy(tmp_path, f"logs/app.log*?follow={follow}", "out", "--drain")
+        assert sorted(log.read()) == sorted(log.written)
+        log.write()
+        rotate(log)
+        log.write()
+
+
+def test_a_rotated_file_that_is_compressed_later_is_not_repeated(tmp_path):
+    log = Log(tmp_path)
+    log.write()
+    with copying(tmp_path, "logs?follow=yes", "out") as copy:
+        log.wait()
+        rename(log)
+        log.write()
+        log.wait()
+        rotated = log.folder / "app.log.1"
+        (log.folder / "app.log.1.gz").write_bytes(gzip.compress(rotated.read_bytes()))
+        rotated.unlink()
+        time.sleep(2.5)  # a new file beside a log is given 2 s
+        log.write()
+        log.wait()
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == log.written
+
+
+def test_a_log_that_is_deleted_and_starts_alike_loses_no_line(tmp_path):
+    log = Log(tmp_path)
+    log.path.write_text("started\n")
+    with copying(tmp_path, "logs/app.log?follow=yes", "out") as copy:
+        eventually(log.read, "the first line")
+        delete(log)
+        time.sleep(3)
+        log.path.write_text("started\nagain\n")
+        eventually(lambda: "again" in log.read(), "the new log")
+        assert copy.stop() == 0, copy.said()
+    assert log.read() == ["started", "started", "again"]

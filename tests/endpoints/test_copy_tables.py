@@ -82,3 +82,57 @@ def test_a_table_is_drained_into_a_csv_file(server, tmp_path):
     server.run("CREATE TABLE orders (id serial PRIMARY KEY, total numeric, note text); INSERT INTO orders (total, note) VALUES (19.90, 'a,b'), (NULL, '=1')")
     run_copy(tmp_path, server.source("orders"), "orders.csv", "--drain")
     assert (tmp_path / "orders.csv").read_bytes() == b'id,total,note\r\n1,19.90,"a,b"\r\n2,,\'=1\r\n'
+
+
+@pytest.mark.parametrize("limit", [[], ["--limit", "3"]])
+@pytest.mark.parametrize(("numbers", "problem"), [("(1), (2), (3), (3), (4)", "is 3 in several rows"), ("(1), (NULL)", "is NULL in some rows")])
+def test_a_cursor_that_would_skip_rows_is_refused_with_advice_that_works(server, tmp_path, numbers, problem, limit):
+    server.run(f"DROP TABLE IF EXISTS lines; CREATE TABLE lines (id int); INSERT INTO lines VALUES {numbers}")
+    for _ in range(2):
+        said = run_copy(tmp_path, server.source("lines"), "-", "--drain", *limit, status=1).said
+        assert problem in said
+    server.run(said.rpartition("To add one: ")[2].splitlines()[0])
+    rows = json_lines(run_copy(tmp_path, server.source("lines") + "?cursor=position", "-", "--peek").stdout)
+    assert [(row["id"],) for row in rows] == server.run("SELECT id FROM lines ORDER BY position")
+
+
+def test_draining_a_missing_table_ends(server, tmp_path):
+    assert "there is no such table" in run_copy(tmp_path, server.source("mistyped"), "-", "--drain", status=1).said
+
+
+def test_the_servers_output_settings_change_no_value(server, tmp_path):
+    server.run("CREATE TABLE exact (id serial, days daterange, span interval, ratio real)")
+    server.run("INSERT INTO exact VALUES (1, '[2026-04-03,2026-07-06)', '-1 day -2 hours', 1.2345678)")
+    server.run("CREATE ROLE exotic LOGIN SUPERUSER PASSWORD 'secret'")
+    for setting in ("datestyle = 'SQL, DMY'", "intervalstyle = sql_standard", "extra_float_digits = -3"):
+        server.run(f"ALTER ROLE exotic SET {setting}")
+    url = "postgres://exotic:secret@" + server.source("exact").rpartition("@")[2]
+    wanted = {"id": 1, "days": "[2026-04-03,2026-07-06)", "span": "-1 days -02:00:00", "ratio": 1.2345678}
+    assert json_lines(run_copy(tmp_path, url, "-", "--peek").stdout) == [wanted]
+
+
+@pytest.mark.parametrize("count", [1, 100], ids=["insert", "copy"])
+def test_money_is_read_like_any_number(server, tmp_path, count):
+    server.run(f"CREATE TABLE prices{count} (id int, price money)")
+    (tmp_path / "a.csv").write_text("id;price\n" + "1;1,50\n2;$2.50\n" * count)
+    assert "decimal=," in run_copy(tmp_path, "a.csv", server.destination(f"prices{count}"), status=1).said
+    run_copy(tmp_path, "a.csv?decimal=,", server.destination(f"prices{count}"), "--retry-failed")
+    assert server.run(f"SELECT id, price::numeric::text FROM prices{count} ORDER BY id") == [(1, "1.50")] * count + [(2, "2.50")] * count
+
+
+def test_dates_in_arrays_and_ranges_are_not_guessed(server, tmp_path):
+    server.run("CREATE TABLE periods (days date[], span tsrange)")
+    rows = ["{03/04/2026};", ";[2026-04-03,5.6.2026)", "{2026-04-03,NULL};[2026-04-03 10:00:00.5,)"]
+    (tmp_path / "a.csv").write_text("\n".join(["days;span", *rows]) + "\n")
+    run_copy(tmp_path, "a.csv?delimiter=;", server.destination("periods"), "--rejects", "rejects", status=1)
+    assert ["ambiguous date" in reason for reason in rejects(tmp_path)] == [True, True]
+    assert server.run("SELECT days::text FROM periods") == [("{2026-04-03,NULL}",)]
+
+
+@pytest.mark.parametrize("kind", ["table", "file"])
+def test_the_summary_says_what_a_destination_already_had(server, tmp_path, kind):
+    server.create(f"known_{kind}")
+    destination = server.destination("known_table") if kind == "table" else "out.jsonl"
+    for name, said in (("a", "0 filtered)"), ("b", "1 already there")):
+        (tmp_path / f"{name}.csv").write_text(f"id,value\n1,{name}\n")
+        assert said in run_copy(tmp_path, f"{name}.csv?id=id", destination).said

@@ -10,6 +10,7 @@ import pytest
 import running  # noqa: F401, I001  where the next ones are
 import nats_users
 from copying import append_lines, copying, kill_behind_a_delivery
+from flow_support import action, serve  # noqa: F401
 from nats_system import Nats
 from program import BINARY, clean_environment
 from system import Message
@@ -151,3 +152,15 @@ def test_tls_believes_only_whom_it_should(tmp_path):
             assert (tried(tmp_path, believed)[0] == 0) == right
             assert tried(tmp_path, here)[0] == 3, "a stranger signed it"
             assert tried(tmp_path, f"{here}?verify=no")[0] == 0
+
+
+def test_subjects_with_the_same_default_consumer_name_are_both_read(nats, serve, tmp_path):  # noqa: F811
+    nats.ask(lambda _, jetstream: jetstream.add_stream(name="ALIKE", subjects=["alike.>"]))
+    subjects, wanted = ["alike.a.b", "alike.a_b"], []
+    server = serve(action(sources=[nats.source(subject) for subject in subjects], to=["file:out"]))
+    for number in range(2):
+        for subject in subjects:
+            wanted.append(f"{subject} {number}".encode())
+            nats.put(subject, [Message(wanted[-1])])
+        eventually(lambda: sorted(lines(tmp_path / "out")) == sorted(wanted), "each subject arrives once")
+        server.restart()

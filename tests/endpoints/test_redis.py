@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 from certificates import Authority
-from copying import append_lines, copy_to_each, copying
+from copying import append_lines, copy_to_each, copying, run_copy
 from gate import Gate
 from program import BINARY, clean_environment, run_cli
 from redis_system import Redis
@@ -180,3 +180,21 @@ def test_finds_the_node_of_a_cluster(tmp_path):
     finally:
         for node in nodes:
             node.kill()
+
+
+def test_a_lost_group_is_reported(server, tmp_path):
+    server.put("regrouped", [Message(b"a")])
+    arguments = (server.destination("regrouped") + "?group=ours", "-", "--drain")
+    assert ["has been lost" in run_copy(tmp_path, *arguments).said for _ in range(2)] == [False, False]
+    server.client.xgroup_destroy("regrouped", "ours")
+    assert "has been lost" in run_copy(tmp_path, *arguments).said
+
+
+def test_a_message_beyond_the_servers_limit_is_a_dead_letter(server, tmp_path):
+    append_lines(tmp_path / "in", [b"before", b"x" * 1_500_000, b"after"])
+    server.client.config_set("proto-max-bulk-len", "1mb")
+    try:
+        assert "proto-max-bulk-len" in run_copy(tmp_path, "in", server.destination("limited"), status=1).said
+    finally:
+        server.client.config_set("proto-max-bulk-len", "512mb")
+    assert [message.body for message in server.read("limited")] == [b"before", b"after"]

@@ -2,6 +2,7 @@
 """What the request queue promised to callers and operators also holds on the journal."""
 
 import concurrent.futures
+import json
 import time
 
 import pytest
@@ -179,3 +180,13 @@ def test_pages_and_sweeps_cover_destinations_and_the_request_queue(serve, make_w
     assert len(webhook.requests) == 10
     assert sweep("DELETE", "/dlq", action=f"orders@{webhook.address}") == 3
     server.expect_ledger(accepted=5, discarded=3, dead_lettered=2)
+
+
+def test_the_command_line_shows_a_dead_letters_numbers_unchanged(serve, make_webhook, tmp_path):
+    payload = '{"total":19.90,"account":12345678901234567890123}'
+    (tmp_path / "in").write_text(payload + "\n")
+    server = serve(action(sources=["file:in"], to=[make_webhook(REJECTED).url]))
+    server.expect_dead_letters(1)
+    letter = json.loads(server.cli("dlq", "list", "--json"))[0]["id"]
+    assert server.cli("dlq", "show", letter, "--payload-only") == payload + "\n"
+    assert payload in server.cli("dlq", "show", letter) and payload in server.cli("dlq", "show", letter, "--json")

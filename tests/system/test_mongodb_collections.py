@@ -66,19 +66,18 @@ def indexed(make_instance, log_database):
 
 
 def operations(database):
-    return list(database["system.profile"].find({"ns": f"{database.name}.logs", "docsExamined": {"$exists": True}}).sort("$natural", 1))
+    fields = {"docsExamined": 1, "planSummary": 1}
+    return list(database["system.profile"].find({"ns": f"{database.name}.logs", "docsExamined": {"$exists": True}}, fields).sort("$natural", 1))
 
 
-@pytest.mark.parametrize(
-    "query, found", [("error_code", "common error_code=7"), ("Straße", "common Hauptstraße Straße"), ("common needle", "common needle")]
-)
+@pytest.mark.parametrize("query, found", [("error_code", "common error_code=7"), ("Straße", "common Hauptstraße Straße"), ("common needle", "common needle")])
 def test_the_text_index_finds_whole_words_without_a_scan(indexed, query, found):
     client, database = indexed
     by_words = "w" + envelope(client.get("/logs", params={"limit": 1}), 200)["next"]  # the cursor of a page that the index has answered
 
     def search():
         page = envelope(client.get("/logs", params={"q": query, "cursor": by_words}), 200)
-        return "$text" in str(operations(database)[-1]["command"]) and page
+        return "_fts" in operations(database)[-1]["planSummary"] and page
 
     assert [entry["data"] for entry in eventually(search, "the logger uses the index")["data"]] == [found]
     assert operations(database)[-1]["docsExamined"] < 10

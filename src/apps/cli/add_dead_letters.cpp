@@ -42,7 +42,8 @@ void add_dead_letters(Commands& commands) {
   auto& list = add_one(commands, parent, options, "list", "List them, newest first", DlqOptions::What::list);
   list.add_option("--limit", options.limit, "How many")->capture_default_str()->check(CLI::Range(1u, 500u));
   list.add_option("--cursor", options.cursor, "Go on where an earlier list ended, which said how");
-  add_one(commands, parent, options, "show", "Show one with its payload and reason", DlqOptions::What::show);
+  add_one(commands, parent, options, "show", "Show one with its payload and reason", DlqOptions::What::show)
+      .add_flag("--payload-only", options.payload_only, "Print only the payload, unchanged, for editing and replay --payload");
   add_one(commands, parent, options, "replay", "Put one, or all, back into the queue", DlqOptions::What::replay)
       .add_option("--payload", options.payload, "A file with JSON that takes the place of the message's payload; - reads it from standard input");
   add_one(commands, parent, options, "discard", "Drop one, or all, for good", DlqOptions::What::discard);

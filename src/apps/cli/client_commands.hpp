@@ -45,6 +45,7 @@ struct DlqOptions {
   std::string id{};
   std::string action{};  ///< of the letter, where those of several have its id
   std::string payload{};  ///< of a replay: a file with JSON that takes the place of the letter's; "-": standard input; empty: it stays
+  bool payload_only = false;
   bool all = false;
   unsigned limit = 50;
   std::string cursor{};  ///< where an earlier page ended

@@ -24,7 +24,8 @@ std::string counted(std::integral auto count, const std::string& noun) { return 
 std::string summary_of(const Copied& copied) {
   return counted(copied.read, "message") + ", " + std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed, " +
          counted(copied.duplicates, "duplicate") + " (" + std::to_string(copied.read) + " read, " + std::to_string(copied.written) + " written, " +
-         std::to_string(copied.filtered) + " filtered" + (copied.escaped_cells == 0 ? "" : ", " + counted(copied.escaped_cells, "cell") + " escaped") + ")";
+         std::to_string(copied.filtered) + " filtered" + (copied.skipped == 0 ? "" : ", " + std::to_string(copied.skipped) + " already there") +
+         (copied.escaped_cells == 0 ? "" : ", " + counted(copied.escaped_cells, "cell") + " escaped") + ")";
 }
 
 std::string duration_text(double seconds) {
@@ -45,7 +46,7 @@ std::string json_summary(const Copied& copied, double seconds) {
   runtime::JsonWriter json;
   json.begin_object().field("end", state_name(copied.end)).field("read", copied.read).field("written", copied.written).field("filtered", copied.filtered);
   json.field("duplicates", copied.duplicates).field("failed", copied.failed).field("waiting", copied.waiting).field("escaped_cells", copied.escaped_cells);
-  return json.field("seconds", seconds).field("error", copied.failure).field("state", copied.folder).end_object().take();
+  return json.field("already_there", copied.skipped).field("seconds", seconds).field("error", copied.failure).field("state", copied.folder).end_object().take();
 }
 
 }  // namespace
@@ -88,6 +89,7 @@ void CopyReport::advise(const Copied& copied) {
   if (copied.failed > std::ssize(copied.reasons)) notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
   for (const auto& reason : copied.reasons) notice(reason);
   if (copied.end == Copied::End::source_failed) notice("flexiconnect: " + copied.failure);
+  if (copied.skipped > 0) notice("a destination already had the id of " + counted(copied.skipped, "message") + ", and has kept what it had");
   if (copied.escaped_cells > 0) notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add ?escape_formulas=no)");
   if (copied.folder.empty()) return;
   if (copied.failed > 0 && !request_.discard_failed)

@@ -7,6 +7,8 @@
 
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_members.hpp"
 
 namespace flexi::apps::cli {
 
@@ -16,8 +18,41 @@ namespace {
 
 constexpr auto kSweepTime = std::chrono::milliseconds(20'000);  ///< that one request over all dead letters may take; another follows where it was not enough
 
-void print_letter(const json::object& letter) {
-  for (auto& [key, value] : letter) std::cout << key << ": " << printable(value.is_string() ? std::string(value.as_string()) : json::serialize(value)) << "\n";
+/// A member's JSON as it was sent, because parsing would change its numbers.
+std::string raw_member(std::string_view object, std::string_view name) {
+  runtime::JsonMembers parser;
+  std::string text;
+  if (!parser.parse(object)) return text;
+  for (auto& member : parser.members()) {
+    if (member.name != name) continue;
+    if (member.kind == runtime::JsonMember::Kind::string) runtime::append_json_string(text, member.text);
+    else text = member.kind == runtime::JsonMember::Kind::null ? "null" : member.text;
+  }
+  return text;
+}
+
+/// In JSON, a line end can only be white space.
+std::string on_one_line(std::string text) {
+  std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
+  return text;
+}
+
+int print_letter(const Envelope& answer, bool as_json, bool payload_only) {
+  const auto letter = data_of(answer);
+  if (!letter) return report(letter.error());
+  const auto data = raw_member(answer.answer.body, "data"), payload = raw_member(data, "payload");
+  if (payload_only && payload.empty()) return report(core::not_found("this message has no payload that can be shown"));
+  if (payload_only || as_json) {
+    std::cout << (payload_only ? payload : on_one_line(data)) << "\n";
+    return exit_ok;
+  }
+  for (auto& [key, value] : letter.value())
+    std::cout << key << ": "
+              << printable(value.is_string()  ? std::string(value.as_string())
+                           : key == "payload" ? on_one_line(payload)
+                                              : json::serialize(value))
+              << "\n";
+  return exit_ok;
 }
 
 int print_page(const Envelope& page, bool as_json) {
@@ -26,7 +61,7 @@ int print_page(const Envelope& page, bool as_json) {
   if (page.message() != "ok") std::cerr << "flexiconnect: " << page.message() << "\n";
   if (auto next = text(page.body, "next"); !next.empty()) std::cerr << "there are more: --cursor " << next << "\n";
   if (as_json) {
-    std::cout << json::serialize(letters) << "\n";
+    std::cout << (letters.empty() ? "[]" : on_one_line(raw_member(page.answer.body, "data"))) << "\n";
     return exit_ok;
   }
   for (auto& letter : letters) {
@@ -110,7 +145,8 @@ int dlq(const Target& target, const DlqOptions& options) {
     return "/dlq/" + percent_encode(options.id) + what + (options.action.empty() ? "" : "?action=" + percent_encode(options.action));
   };
   switch (options.what) {
-    case What::show: return show_data(target, one(""), print_letter);
+    case What::show:
+      return with_answer(target, {.url = one("")}, [&](const Envelope& answer) { return print_letter(answer, target.json, options.payload_only); });
     case What::replay: return end_one(target, options, {.method = "POST", .url = one("/replay")});
     case What::discard: return end_one(target, options, {.method = "DELETE", .url = one("")});
     case What::list: break;

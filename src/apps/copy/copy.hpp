@@ -22,6 +22,7 @@ struct Copied {
   enum class End { running, complete, interrupted, source_failed, broken_pipe };
   std::uint64_t read = 0, duplicates = 0;  ///< in this run; `read` includes the duplicates
   std::int64_t written = 0, filtered = 0;  ///< in this run
+  std::uint64_t skipped = 0;               ///< of `written`: Destination::skipped_records()
   std::uint64_t escaped_cells = 0;
   std::int64_t waiting = 0, failed = 0;  ///< including earlier runs
   double fraction_read = -1;             ///< of this run's input; negative: unknown

@@ -40,14 +40,23 @@ bool is_plain_path(const std::string& text) {
   return !endpoint || (!connector_of(endpoint.value()) && path_exists(text));
 }
 
+/// The first "?name=". Any other question mark is part of a pattern or a value.
+std::size_t find_option(std::string_view text) {
+  for (auto at = text.find('?'); at != text.npos; at = text.find('?', at + 1)) {
+    const auto end = text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_", at + 1);
+    if (end != text.npos && end > at + 1 && text[end] == '=') return at;
+  }
+  return text.npos;
+}
+
 /// "orders.csv?delimiter=;" → "file:orders.csv?format=auto&delimiter=;"
 std::string address_of(const std::string& text) {
   if (!is_plain_path(text)) return text;
-  auto question = text.find('=') == text.npos || path_exists(text) ? text.npos : text.rfind('?');
-  if (question != text.npos && text.find('=', question) == text.npos) question = text.npos;
+  const auto question = path_exists(text) ? text.npos : find_option(text);
   auto path = text.substr(0, question);
   while (path.starts_with("//")) path.erase(0, 1);
-  const auto options = question == text.npos ? "" : "&" + text.substr(question + 1);
+  auto options = question == text.npos ? "" : text.substr(question);
+  for (auto at = find_option(options); at != options.npos; at = find_option(options)) options[at] = '&';  // messages say "add ?null=n/a"
   const auto query = options.find("&format=") == options.npos ? "format=auto" + options : options.substr(1);
   std::string address = "file:";
   for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
@@ -58,7 +67,7 @@ std::string address_of(const std::string& text) {
 std::string with_cell_options(std::string url, const Endpoint& source) {
   const auto endpoint = Endpoint::parse(url);
   if (source.scheme != "file" || !endpoint || !endpoint.value().scheme.starts_with("postgres")) return url;
-  for (const auto* name : {"dates", "decimal"})
+  for (const auto* name : {"dates", "decimal", "null"})
     if (const auto value = option_of(source, name); value && !option_of(endpoint.value(), name))
       url.append(url.find('?') == url.npos ? "?" : "&").append(name).append("=").append(percent_encoded(*value));
   return url;

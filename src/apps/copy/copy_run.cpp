@@ -154,7 +154,7 @@ class CopyRun {
                              : !source.reason.empty() ? source.reason
                                                       : destination_failure(status)};
     for (const auto& destination : status.destinations) copied.waiting += destination.counts.pending, copied.failed += destination.counts.dead;
-    for (const auto& destination : destinations_) copied.escaped_cells += destination->escaped_cells();
+    for (const auto& destination : destinations_) copied.escaped_cells += destination->escaped_cells(), copied.skipped += destination->skipped_records();
     if (request_.limit > 0) copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
     if (source.total > 0 && !addresses_.follows)
       copied.fraction_read = std::max(copied.fraction_read, static_cast<double>(source.done) / static_cast<double>(source.total));

@@ -71,7 +71,7 @@ Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, 
   state->record_ = std::move(record);
   state->temporary_ = temporary;
   if (addresses.source_path && !temporary) state->outputs_ = addresses.journalled_outputs();
-  FLEXI_TRY(state->prepare(request.restart));
+  FLEXI_TRY(state->prepare(request.restart || request.peek));  // a file must not take a preview for the copy
   return state;
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 
@@ -98,8 +99,18 @@ bool has_digit_first(std::string_view cell) {
   return first != cell.npos && cell[first] >= '0' && cell[first] <= '9';
 }
 
+/// A spreadsheet pads a preamble to the table's width. @return the first full row, if it has only names, follows a blank one and precedes numbers
+std::optional<std::size_t> header_after_preamble(const Sample& sample) {
+  const auto& rows = sample.rows;
+  const auto index = static_cast<std::size_t>(std::ranges::find(rows, sample.width, &SampleRow::filled) - rows.begin());
+  if (index == 0 || index > kMaxTitleRows || index + 1 >= rows.size() || !rows[index].after_blank) return std::nullopt;
+  if (std::ranges::any_of(rows[index].cells, has_digit_first) || std::ranges::none_of(rows[index + 1].cells, has_digit_first)) return std::nullopt;
+  return index;
+}
+
 /// The index of the header among the rows, after any title.
 Result<std::size_t> find_header(const Sample& sample) {
+  if (const auto index = header_after_preamble(sample)) return *index;
   const auto& rows = sample.rows;
   const auto is_title = [&](const SampleRow& row) {
     return !sample.fits(row) ? row.cells.size() < sample.width
@@ -142,6 +153,8 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
   layout.data_begin = row.end;
   if (std::ranges::any_of(row.cells, [](auto& cell) { return runtime::is_json_number(runtime::trimmed(cell)); }))
     layout.notice = where + " contains a number; if it is data, add ?header=no";
+  if (row.cells.front().starts_with("# ") || row.cells.front().starts_with("#TYPE "))
+    layout.notice = "warning: " + where + " looks like a comment; if it is one, add ?skip=" + std::to_string(row.line);
   return core::ok();
 }
 

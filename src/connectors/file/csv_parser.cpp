@@ -87,8 +87,15 @@ class CsvParser final : public RecordParser {
     if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
       return core::invalid_argument("the row has " + std::to_string(cells.size()) + (cells.size() == 1 ? " cell" : " cells") + " instead of " +
                                     std::to_string(layout_.required_cells) + (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
-    if (keys_.size() > 1 && std::ranges::equal(cells, layout_.header)) return core::invalid_argument("the row repeats the header");
+    if (repeats_header(cells)) return core::invalid_argument("the row repeats the header");
     return core::ok();
+  }
+
+  /// Concatenated exports repeat their byte-order mark too.
+  bool repeats_header(const std::vector<std::string_view>& cells) const {
+    const auto& header = layout_.header;
+    if (cells.size() != header.size() || !std::equal(cells.begin() + 1, cells.end(), header.begin() + 1)) return false;
+    return cells.front().starts_with("\xEF\xBB\xBF") || (keys_.size() > 1 && cells.front() == header.front());
   }
 
   Result<void> convert(const CsvRows::Row& row) {

@@ -61,6 +61,7 @@ class FileDestination final : public core::Destination {
   }
 
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
+  std::uint64_t skipped_records() const override { return skipped_records_; }
 
   Result<std::string> probe() override {
     if (const auto status = status_of(path_); status && status->is_folder) return core::unavailable(name_ + " is a folder: name a file in it");
@@ -184,7 +185,10 @@ class FileDestination final : public core::Destination {
       auto& outgoing = records[i];
       const std::int64_t accepted_at = outgoing.accepted_at.time_since_epoch() / std::chrono::microseconds(1);
       intent.accepted_until = std::max(intent.accepted_until, accepted_at);
-      if (journal_.ids().contains(ids_[i])) continue;
+      if (journal_.ids().contains(ids_[i])) {
+        ++skipped_records_;
+        continue;
+      }
       const auto line_begin = text_.size();
       const bool starts_file = intent.begin == 0 && line_begin == 0;
       if (auto encoded = encoder_.append(text_, outgoing.record.value_bytes(), starts_file); !encoded) {
@@ -238,7 +242,7 @@ class FileDestination final : public core::Destination {
   bool head_known_ = false;
   Compression compression_ = Compression::none;
   std::string trailer_;  ///< LineEncoder::trailer() as it is stored
-  std::atomic<std::uint64_t> escaped_cells_ = 0;
+  std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 
   // The current batch. The buffers are reused.
   std::uint32_t scope_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/file_format.hpp"
 
+#include <algorithm>
 #include <cctype>
 #include <utility>
 
@@ -31,7 +32,21 @@ std::string_view without_compression_extension(std::string_view path) {
   return compression_of_path(path) == Compression::none ? path : path.substr(0, path.rfind('.'));
 }
 
-Format format_of_path(std::string_view path) { return format_named(extension_of(without_compression_extension(path)), {}); }
+Format format_of_path(std::string_view path) {
+  path = without_compression_extension(path);
+  auto extension = extension_of(path);
+  // Rotation appends a number or a date: "orders.csv.2026-12-21.1".
+  for (; !extension.empty() && extension.find_first_not_of("0123456789-") == extension.npos; extension = extension_of(path))
+    path.remove_suffix(extension.size() + 1);
+  return format_named(extension, {});
+}
+
+core::Result<void> check_extension(std::string_view path) {
+  constexpr std::string_view kUnsupported[] = {"xlsx", "xlsm", "xls", "ods", "parquet", "avro", "orc", "zip", "7z", "tar", "tgz", "bz2", "xz", "lz4"};
+  const auto extension = extension_of(without_compression_extension(path));
+  if (std::ranges::count(kUnsupported, extension) == 0) return core::ok();
+  return core::invalid_argument("." + extension + " files are not supported: use CSV, JSON or plain lines, uncompressed or as .gz or .zst");
+}
 
 Format format_named(std::string_view name, std::string_view path) {
   if (name == "auto" && !path.empty()) return format_of_path(path);

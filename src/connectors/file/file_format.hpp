@@ -15,6 +15,8 @@ inline constexpr const char* kFormatNames = "lines, jsonl, json, csv, tsv, auto"
 
 /// By the extension before that of a compression, in any case. Unknown ones mean `lines`.
 Format format_of_path(std::string_view path);
+/// @return invalid_argument for spreadsheets, archives and other formats that would be misread as lines
+core::Result<void> check_extension(std::string_view path);
 Compression compression_of_path(std::string_view path);
 std::string_view without_compression_extension(std::string_view path);
 /// @param name one of kFormatNames; empty: `lines`

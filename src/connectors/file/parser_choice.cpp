@@ -59,6 +59,9 @@ Result<void> choose_table(ParserChoice& choice, std::string_view head, More more
 }  // namespace
 
 Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options, std::string_view path, bool resumes) {
+  if (options.format == "auto") {
+    FLEXI_TRY(check_extension(path));
+  }
   ParserChoice choice{.form = TextForm::of(head, options.charset)};
   choice.data_begin = choice.form.start.mark_bytes;
   const bool is_all_there = more == More::none || head.size() >= kHeadBytes;

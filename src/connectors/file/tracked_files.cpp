@@ -15,7 +15,7 @@ using core::Result;
 namespace {
 
 /// A file that is being rewritten or copied is given time to reach its final content.
-constexpr std::chrono::milliseconds kQuietTime{500}, kMaxSettleTime{2000};
+constexpr std::chrono::milliseconds kQuietTime{500}, kMaxSettleTime{2000}, kVacancyTime{500};
 /// The marks of files that have been removed, in case they return.
 constexpr std::size_t kMaxVanished = 1000;
 
@@ -55,6 +55,7 @@ Result<void> TrackedFiles::scan() {
   if (listed && listed.value().size() > kMaxFiles)
     return core::invalid_argument("names more than " + std::to_string(kMaxFiles) + " files: use a narrower pattern");
   auto unknown = match_by_identity(listed ? std::move(listed).value() : std::vector<ListedFile>());
+  if (several_) match_rotated_copies(unknown);
 
   // A file that has been compressed in place is its own successor.
   const auto key_of = [this](const std::string& path) { return several_ ? absolute_path(std::string(without_compression_extension(path))) : ""; };
@@ -105,10 +106,38 @@ std::vector<ListedFile> TrackedFiles::match_by_identity(std::vector<ListedFile> 
   return listed;
 }
 
+void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
+  for (auto& file : files_) {
+    if (unknown.empty()) return;
+    const bool is_listed = !file.path.empty();
+    if (file.searched || file.mark.identity.empty() || (is_listed && file.status->stamp() == file.mark.stamp)) continue;
+    const auto& name = file.mark.name;
+    const auto is_candidate = [&](const ListedFile& each) {
+      const bool newly_compressed = compression_of_path(name) == Compression::none && compression_of_path(each.path) != Compression::none;
+      return is_rotation_of(name, each.path) || (newly_compressed && has_same_pattern(name, each.path));
+    };
+    const auto offset = file.current_mark().position.offset;
+    if (!is_listed && file.status && file.status->is_deleted && offset < file.status->size) {
+      std::erase_if(unknown, is_candidate);  // until the open file has been read, which may have more than its copy
+      continue;
+    }
+    if (offset == 0 || std::ranges::none_of(unknown, is_candidate)) continue;
+    if (is_listed ? has_content_of(file, file.path) : file.status && !file.status->is_deleted) continue;
+    const auto copy = std::ranges::find_if(unknown, [&](auto& each) { return is_candidate(each) && has_content_of(file, each.path); });
+    if (copy == unknown.end()) continue;
+    const auto found = *copy;
+    if (is_listed) *copy = {file.path, *file.status};  // truncated, so it is new
+    else unknown.erase(copy);
+    bind(file, found, true);
+  }
+}
+
 bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* successor) {
   auto& file = *displaced;
   auto& mark = file.mark;
   const bool was_followed_here = follow_ && (several_ || mark.name == absolute_path(path_));
+  // Editors and rsync replace a file at once. A name that stays vacant will get a new log, even if that starts with the same line.
+  if (!successor && follow_ && file.status && file.status->is_deleted && is_quiet(*file.status, kVacancyTime)) mark.rotated = true;
   if (!successor && ((file.file && !mark.identity.empty()) || file.searched || !follow_)) return true;
 
   auto rotated = was_followed_here ? find_by_identity(file) : std::nullopt;

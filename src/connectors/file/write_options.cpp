@@ -4,6 +4,7 @@
 #include "connectors/file/byte_input.hpp"
 #include "connectors/file/csv_layout.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::connectors::file {
 
@@ -22,6 +23,9 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
 }
 
 Result<LineEncoder> WriteOptions::make_encoder(std::string_view path) const {
+  if (format == "auto") {
+    FLEXI_TRY(check_extension(path));
+  }
   LineEncoder encoder{.format = format_named(format, path), .has_header = header, .has_bom = bom};
   if (format.empty() && format_of_path(path) == Format::jsonl) encoder.format = Format::jsonl;
   if (!is_table(encoder.format) && (!delimiter.empty() || !columns.empty() || !header || !escape_formulas || bom))
@@ -36,6 +40,8 @@ Result<void> WriteOptions::adopt(std::string_view head, LineEncoder& encoder) co
   if (form.start.encoding != runtime::Encoding::utf8) return core::unavailable("is UTF-16, but messages are written as UTF-8: name another file");
   if (encoder.format == Format::json && !head.empty() && !head.starts_with('['))
     return core::unavailable("holds something other than a JSON array: name another file, or add ?format=jsonl");
+  if (is_table(encoder.format) && !runtime::is_utf8(head.substr(0, head.rfind('\n') + 1)))
+    return core::unavailable("is not UTF-8, but messages are written as UTF-8: name another file");
   if (!is_table(encoder.format) || !header) return core::ok();
   const auto layout = detect_layout(head, head.size() < kHeadBytes ? More::none : More::coming, form, encoder.format, {.delimiter = delimiter, .skip = 0});
   if (!layout) return core::unavailable("can't be appended to: " + layout.error().message);

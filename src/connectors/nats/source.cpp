@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cctype>
+#include <mutex>
 #include <utility>
 
 #include "connectors/nats/nats.hpp"
 #include "connectors/nats/redelivery.hpp"
 #include "connectors/nats/stream_reader.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::nats {
 
@@ -61,7 +63,7 @@ class NatsSource final : public core::Source {
     // All of a stream that was created after the checkpoint is new.
     const auto checkpoint = intake.checkpoint();
     const bool recreated = !checkpoint.empty() && !checkpoint.starts_with(std::to_string(stream.created_ns) + ":");
-    FLEXI_TRY(auto consumer, api.open_consumer(stream_, options_.group, options_.begin == "latest" && !recreated ? "new" : "all"));
+    FLEXI_TRY(auto consumer, open_consumer(api, options_.begin == "latest" && !recreated ? "new" : "all"));
     if (!consumer.filter.empty() && consumer.filter != server_.subject)
       return core::invalid_argument(server_.name + ": the consumer " + consumer.name + " reads the subject " + consumer.filter + " (choose another group)");
     intake.report_connected();
@@ -69,6 +71,15 @@ class NatsSource final : public core::Source {
       FLEXI_TRY(await_redelivery(client, intake, stream, consumer, ownership_));
     }
     return StreamReader(client, intake, stream, std::move(consumer)).run();
+  }
+
+  /// "a.b" and "a_b" have the same default name, so whichever comes second appends a hash of its subject.
+  Result<ConsumerInfo> open_consumer(JetStreamApi& api, std::string_view deliver_policy) const {
+    static std::mutex creating;  // creating a consumer that has just appeared would change its subject
+    std::lock_guard lock(creating);
+    auto consumer = api.open_consumer(stream_, options_.group, deliver_policy);
+    if (!consumer || ownership_ != Ownership::own || consumer.value().filter.empty() || consumer.value().filter == server_.subject) return consumer;
+    return api.open_consumer(stream_, options_.group + "-" + std::to_string(runtime::murmur64(server_.subject)), deliver_policy);
   }
 
   /// Reads through a temporary consumer. Streams that remove what their consumers have read are refused.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <optional>
 
 #include "connectors/postgres/inserter.hpp"
@@ -42,6 +43,8 @@ class TableDestination final : public core::Destination {
     result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
+
+  std::uint64_t skipped_records() const override { return skipped_records_; }
 
   Result<std::string> probe() override {
     const auto opened = open();
@@ -107,6 +110,7 @@ class TableDestination final : public core::Destination {
       const bool slow = Clock::now() - start > kTimeSlice;
       if (inserted) {
         for (auto& outgoing : part.first(inserted.value())) outgoing.stored = true;
+        skipped_records_ += inserter_->skipped();
         rest = rest.subspan(inserted.value());
         if (!slow) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
         continue;
@@ -135,6 +139,7 @@ class TableDestination final : public core::Destination {
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};
   std::size_t transaction_records_ = 1024;
+  std::atomic<std::uint64_t> skipped_records_ = 0;
 };
 
 }  // namespace

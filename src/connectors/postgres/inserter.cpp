@@ -87,6 +87,7 @@ Result<void> Inserter::check_table() {
 
 Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
   for (;;) {
+    skipped_ = 0;
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
     if (!converted) return sqlstate_ = kDataException, converted.error();
@@ -117,7 +118,7 @@ Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* curs
 }
 
 bool Inserter::may_copy() const {
-  const auto needs_insert = [this](const Column* column) { return column->is_structured() || is_raw(column, target_); };
+  const auto needs_insert = [this](const Column* column) { return column->is_structured() || column->is_money() || is_raw(column, target_); };
   return !expects_duplicates_ && table_.stores_rows() && !table_.has_row_security && std::ranges::none_of(converter_.row().columns, needs_insert);
 }
 
@@ -156,6 +157,7 @@ Result<std::size_t> Inserter::insert_run(Records records) {
   FLEXI_TRY(const auto rows, execute(insert_statement(address_, target_, first.columns, first.has_own_id), arrays.values()));
   if (!target_.key.empty()) return count;
   expects_duplicates_ = target_.id && rows.touched() < static_cast<std::int64_t>(count);
+  if (expects_duplicates_) skipped_ += count - static_cast<std::size_t>(rows.touched());
   if (!expects_duplicates_ || !first.has_own_id) return count;
   // Our ids are unique, but a row's own may belong to another row, which must not pass for a duplicate.
   FLEXI_TRY(const auto conflicts, execute(conflict_query(address_, target_, first.columns), arrays.values()));

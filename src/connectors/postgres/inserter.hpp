@@ -32,6 +32,8 @@ class Inserter {
   bool has_refused_first() const { return refused_first_; }
   /// Why the last insert() refused its first record, with the column and the value where they can be found.
   core::Error rejection(core::Error error);
+  /// Of the records of the last insert(), those whose ids the table already had.
+  std::size_t skipped() const { return skipped_; }
 
  private:
   using Records = std::span<const core::Outgoing>;
@@ -52,6 +54,7 @@ class Inserter {
   RowConverter converter_;
   std::string sqlstate_, buffer_;
   bool has_next_ = false, refused_first_ = false, expects_duplicates_ = false;
+  std::size_t skipped_ = 0;
 };
 
 }  // namespace flexi::connectors::postgres

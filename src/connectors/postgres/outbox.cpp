@@ -23,6 +23,13 @@ WITH RECURSIVE parts(oid) AS (
 related(oid) AS (SELECT oid FROM parts UNION SELECT inhparent FROM related JOIN pg_inherits ON inhrelid = related.oid)
 )";
 
+/// Overrides the settings with which values lose digits, or are read differently by another server.
+constexpr const char* kExactOutput = R"(
+SELECT set_config(name, wanted, false) FROM (VALUES
+  ('datestyle', 'ISO', current_setting('datestyle') NOT LIKE 'ISO%'),
+  ('intervalstyle', 'postgres', current_setting('intervalstyle') = 'sql_standard'),
+  ('extra_float_digits', '3', current_setting('extra_float_digits')::int < 1)) AS setting(name, wanted, differs) WHERE differs)";
+
 /// COPY takes no parameters.
 std::string literal(std::int64_t number) { return "'" + std::to_string(number) + "'::bigint"; }
 std::string literal(std::string_view text) {
@@ -38,15 +45,17 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_dependencies());
-  FLEXI_TRY(outbox.query(outbox.select_ + " > 0 LIMIT 0"));  // finds a missing privilege
+  FLEXI_TRY(outbox.query(kExactOutput));
+  FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
+  if (unnumbered.size() > 0) return outbox.unsuitable_cursor("is NULL in some rows");
   return outbox;
 }
 
 Result<void> Outbox::prepare(const SourceColumns& columns) {
+  cursor_name_ = columns.cursor;
   const auto* cursor = table_.find(columns.cursor);
   if (!cursor || (cursor->base_type != "bigint" && cursor->base_type != "integer" && cursor->base_type != "smallint"))
-    return core::unavailable(address_->name + ": the column \"" + columns.cursor + "\" is " + (cursor ? cursor->declared_type : "missing") +
-                             ": ?cursor= must name an integer column that increases from row to row");
+    return unsuitable_cursor("is " + (cursor ? cursor->declared_type : "missing"));
   const auto* payload = table_.find(columns.payload);
   binary_ = payload && payload->base_type == "bytea";
   auto message = payload ? "t." + quoted_name(columns.payload) : "row_to_json(t.*)";
@@ -59,6 +68,12 @@ Result<void> Outbox::prepare(const SourceColumns& columns) {
                                        {pg::text(address_->table), pg::text(columns.cursor)}));
   if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
   return core::ok();
+}
+
+core::Error Outbox::unsuitable_cursor(const std::string& problem) const {
+  return core::invalid_argument(address_->name + ": the column \"" + cursor_name_ + "\" " + problem +
+                                ": ?cursor= must name an integer column that increases from row to row. To add one: ALTER TABLE " + address_->table +
+                                " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
 }
 
 Result<void> Outbox::check_dependencies() {
@@ -98,7 +113,7 @@ WHERE locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE da
 }
 
 Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler) {
-  return stream(select_ + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit), handler);
+  return stream(select_ + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
 }
 
 Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler) {
@@ -107,12 +122,12 @@ Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size
     from.append(from.empty() ? "" : ",").append(std::to_string(gap.from));
     to.append(to.empty() ? "" : ",").append(std::to_string(gap.to));
   }
-  const auto limited = " LIMIT " + std::to_string(limit);
+  const auto limited = " LIMIT " + std::to_string(limit + 1);
   // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would trigger JIT compilation.
   return stream("SELECT found.* FROM unnest((SELECT '{" + from + "}'::bigint[]), (SELECT '{" + to +
                     "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select_ + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
                     limited + ") AS found(number, message) ORDER BY gap.ordinal, found.number" + limited,
-                handler);
+                limit, handler);
 }
 
 Result<std::optional<std::int64_t>> Outbox::last_row_before(std::int64_t horizon, std::int64_t limit) {
@@ -153,18 +168,32 @@ Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Val
 
 /// Binary COPY sends one row per message: the field count (2 bytes), then each field after its length (4 bytes, -1 for NULL).
 /// A file header precedes the first row, and a field count of -1 follows the last.
-Result<void> Outbox::stream(const std::string& sql, const RowHandler& handler) {
+Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const RowHandler& handler) {
   constexpr std::size_t kFileHeaderBytes = 19, kNumberAt = 6, kLengthAt = 14, kMessageAt = 18;
-  std::size_t header_bytes = kFileHeaderBytes;
+  std::size_t header_bytes = kFileHeaderBytes, rows = 0;
+  // A row is held back until the next one has another number: a checkpoint between two equal ones would skip the second.
+  std::int64_t number = 0;
+  std::string message;
+  bool is_null = false, repeated = false;
+  const auto release = [&] {
+    if (rows > 0 && rows <= limit && !repeated) handler(number, is_null ? std::nullopt : std::optional<std::string_view>(message));
+  };
   const auto on_row = [&](std::string_view row) {
     row.remove_prefix(std::min(row.size(), std::exchange(header_bytes, 0)));
-    if (row.size() < kMessageAt) return;
+    if (row.size() < kMessageAt || repeated) return;
     const auto* bytes = reinterpret_cast<const unsigned char*>(row.data());
-    const bool is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
-    handler(boost::endian::load_big_s64(bytes + kNumberAt), is_null ? std::nullopt : std::optional(row.substr(kMessageAt)));
+    const auto next = boost::endian::load_big_s64(bytes + kNumberAt);
+    repeated = rows > 0 && next == number;
+    release();
+    ++rows;
+    number = next;
+    is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
+    message = row.substr(kMessageAt);
   };
   auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)", on_row, kQueryTimeout);
   if (!copied) return about(*address_, std::move(copied).error());
+  if (repeated) return unsuitable_cursor("is " + std::to_string(number) + " in several rows");
+  release();
   return core::ok();
 }
 

@@ -53,11 +53,14 @@ class Outbox {
   core::Result<void> prepare(const SourceColumns& columns);
   core::Result<void> check_dependencies();
   core::Result<pg::Rows> query(const std::string& sql, const std::vector<pg::Value>& values = {});
-  core::Result<void> stream(const std::string& sql, const RowHandler& handler);
+  /// @param sql selects up to `limit` + 1 rows, of which `limit` are handed over
+  core::Result<void> stream(const std::string& sql, std::size_t limit, const RowHandler& handler);
+  core::Error unsuitable_cursor(const std::string& problem) const;
 
   const TableAddress* address_;
   Table table_;
   std::string cursor_, select_, sequence_;  ///< SQL fragments
+  std::string cursor_name_;
   bool binary_ = false, calls_functions_ = false;
 };
 

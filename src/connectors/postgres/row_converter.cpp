@@ -24,6 +24,23 @@ bool holds_ids(const Column& column) {
 
 bool holds_json(const Column& column) { return column.category == 'U' && column.base_type.starts_with("json"); }
 
+bool holds_several_dates(const Column& column) {
+  const auto& type = column.base_type;
+  return (column.category == 'A' || column.category == 'R') &&
+         (type.starts_with("date") || type.starts_with("timestamp") || (type.starts_with("ts") && type.find("range") != type.npos));
+}
+
+/// Whether an element starts like "03/04/2026".
+bool has_day_or_month_first(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789", kDateSeparators = "./-";
+  for (auto at = text.find_first_of("{[(,"); at != text.npos; at = text.find_first_of("{[(,", at)) {
+    at = std::min(text.find_first_not_of("{[(,\" \\", at), text.size());
+    const auto end = text.find_first_not_of(kDigits, at);
+    if (end != text.npos && end > at && end - at <= 2 && kDateSeparators.find(text[end]) != text.npos) return true;
+  }
+  return false;
+}
+
 bool is_special_number(std::string_view text) {
   const auto word = runtime::in_lower_case(runtime::trimmed(text));
   return word == "nan" || word.ends_with("inf") || word.ends_with("infinity");
@@ -92,7 +109,8 @@ RowConverter::Cell RowConverter::payload_cell(const core::Record& record) {
 
 Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
   if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
-    return core::not_found("the table has no column \"" + options_.payload + "\", so a message must be a JSON object with the fields of a row");
+    return core::not_found("the table has no column \"" + options_.payload +
+                           "\", so a message must be a JSON object with the fields of a row (for CSV, add ?format=csv to the source)");
   const auto& fields = parser_.members();
   if (!std::ranges::equal(fields, field_names_, {}, &runtime::JsonMember::name)) {
     FLEXI_TRY(match_columns(fields));
@@ -107,7 +125,7 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
       return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text,
                                                           column->is_identity
                                                               ? "is for a GENERATED ALWAYS column (to keep such values, add ?upsert=" + column->name + ")"
-                                                              : "is for a GENERATED ALWAYS column: remove the field"));
+                                                              : "is for a GENERATED ALWAYS column: remove the field, for example by a shape"));
     }
     if (column == target_.id && cell.value().value_or("").empty()) continue;
     row_.has_own_id |= column == target_.id;
@@ -139,6 +157,8 @@ Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>&
 
 Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv) {
   if (field.kind == Kind::null) return Cell();
+  if (holds_several_dates(column) && has_day_or_month_first(field.text))
+    return core::invalid_argument("has an ambiguous date: in an array or a range, write dates like 2026-04-03");
   if (field.kind != Kind::string) return Cell(field.text);
   if (options_.cells.is_null(field.text)) return Cell();
   return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
@@ -149,11 +169,12 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
   if (holds_json(column)) return Cell(is_csv && runtime::is_json(text) ? text : keep_as_json(text));
   if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
   const auto& options = options_.cells;
-  if (column.category == 'N' && column.base_type != "money" && !column.base_type.starts_with("reg")) {
+  if (column.category == 'N' && !column.base_type.starts_with("reg")) {
     if (runtime::is_json_number(text) && (options.decimal != "," || text.find('.') == text.npos)) return Cell(text);
     auto number = runtime::read_number(text, options);
     if (number) return Cell(keep(std::move(number).value()));
-    if (!is_special_number(text)) return number.error();
+    const bool has_currency = column.is_money() && text.find_first_not_of("0123456789.,+- ") != text.npos;
+    if (!is_special_number(text) && !has_currency) return number.error();
   }
   const bool is_iso_date = text.size() >= 10 && text[4] == '-' && text[7] == '-';
   if (column.category == 'D' && !is_iso_date && (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {

@@ -30,6 +30,8 @@ std::string given_rows(const Target& target, Columns columns) {
 }  // namespace
 
 std::string converted(const std::string& expression, const Column& column) {
+  // As money, "1.50" would be read by the server's locale.
+  if (column.is_money()) return "CASE WHEN " + expression + " ~ '^[-+.0-9eE]+$' THEN " + expression + "::numeric::money ELSE " + expression + "::money END";
   if (!column.is_structured()) return expression + "::" + column.base_type;
   return "(SELECT v FROM jsonb_to_record(jsonb_build_object('v', " + expression + "::jsonb)) AS r(v " + column.declared_type + "))";
 }

@@ -111,8 +111,8 @@ Result<void> Table::describe(const TableAddress& address) {
   }
   const auto& rows = found.value();
   if (rows.size() == 0)
-    return core::unavailable(address.name + ": there is no such table. This would do: CREATE TABLE " + address.table +
-                             " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
+    return core::not_found(address.name + ": there is no such table. This would do: CREATE TABLE " + address.table +
+                           " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
   oid = rows.integer(0, 0);
   kind = rows.text(0, 1).front();
   has_row_security = rows.integer(0, 2) != 0;

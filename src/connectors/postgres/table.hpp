@@ -39,6 +39,7 @@ struct Column {
   bool is_identity = false;
 
   bool is_string() const { return category == 'S'; }
+  bool is_money() const { return base_type == "money"; }
   /// An array or a composite type, which the server converts from JSON.
   bool is_structured() const { return category == 'A' || category == 'C'; }
 };
@@ -52,7 +53,7 @@ struct Table {
   bool has_row_security = false;
   std::map<std::string, Column, std::less<>> columns{};
 
-  /// @return unavailable, naming the server or the table and the remedy
+  /// @return unavailable or not_found, naming the server or the table and the remedy
   static core::Result<Table> open(const TableAddress& address, const std::function<bool()>& interrupted = {});
   /// Reads the definition again.
   core::Result<void> describe(const TableAddress& address);

@@ -163,6 +163,10 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
 }
 
 void AppendCommand::add(core::Outgoing& outgoing, bool has_writer) {
+  if (outgoing.record.value_bytes().size() > max_value_bytes_) {
+    outgoing.reject(core::invalid_argument("the message is larger than the server's proto-max-bulk-len of " + std::to_string(max_value_bytes_) + " bytes"));
+    return;
+  }
   const auto start = fields_.size();
   Run run{.words_per_record = append_fields(fields_, outgoing.record)};
   if (run.words_per_record > 2 * kMaxEntryFields) {

@@ -43,6 +43,7 @@ class AppendCommand {
 
   /// Call it for every new connection. A pass also ends when the offsets go back.
   void begin_pass();
+  void set_max_value_bytes(std::size_t bytes) { max_value_bytes_ = bytes; }
   /// Appends one command for the first of `records` to `out`, and rejects those that cannot be an entry.
   /// @return the records that it covers, at least one
   std::span<core::Outgoing> encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records);
@@ -69,6 +70,7 @@ class AppendCommand {
   std::map<std::uint64_t, std::size_t> block_keys_;
   Run run_;
   std::size_t run_length_ = 0;
+  std::size_t max_value_bytes_ = SIZE_MAX;
 };
 
 }  // namespace flexi::connectors::redis

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include "connectors/redis/append_command.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/redis/session.hpp"
+#include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::redis {
 
 using core::Result;
 
 namespace {
+
+constexpr std::size_t kLowestValueLimit = 1 << 20;  ///< that proto-max-bulk-len can have
 
 struct DestinationOptions : CommonOptions {
   std::chrono::milliseconds remember{std::chrono::hours(24)};
@@ -42,6 +47,10 @@ class RedisDestination final : public core::Destination {
       FLEXI_TRY(session_.open(deadline));
       command_.begin_pass();
     }
+    const auto may_be_too_large = [](auto& outgoing) { return outgoing.record.value_bytes().size() > kLowestValueLimit; };
+    if (std::ranges::any_of(delivery.records, may_be_too_large)) {
+      FLEXI_TRY(read_value_limit(deadline));
+    }
     auto remaining = delivery.records;
     do {
       const auto sent = command_.encode(session_.output(), delivery, remaining);
@@ -49,6 +58,15 @@ class RedisDestination final : public core::Destination {
       for (auto& outgoing : sent) outgoing.stored = !outgoing.rejection;
       remaining = remaining.subspan(sent.size());
     } while (!remaining.empty() && Clock::now() + kTimeout / 2.0 < deadline);
+    return core::ok();
+  }
+
+  /// The server answers a longer value by closing the connection.
+  Result<void> read_value_limit(Clock::time_point deadline) {
+    const auto reply = session_.call({"CONFIG", "GET", "proto-max-bulk-len"}, deadline);  // hosted servers refuse this
+    if (!reply && reply.error().sent == core::Sent::maybe) return reply.error();
+    const auto limit = reply && reply.value().size() == 3 ? drivers::tcp::parse_decimal(reply.value()[2].text) : std::nullopt;
+    if (limit) command_.set_max_value_bytes(*limit);
     return core::ok();
   }
 

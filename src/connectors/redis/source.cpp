@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "connectors/redis/fields.hpp"
 #include "connectors/redis/redis.hpp"
@@ -90,12 +91,16 @@ class GroupReader {
       : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)), intake_(intake),
         added_(intake.committed_count()), acknowledged_(added_) {}
 
+  /// @param resumes an earlier reader may have had the group
   /// @return not_found if the stream or the group has been deleted
-  Result<void> run() {
+  Result<void> run(bool resumes) {
     FLEXI_TRY(session_.open(deadline(), [this] { return intake_.stopping(); }));
     const auto candidate = "flexiconnect-stream:" + core::MessageId::generate().str();
     FLEXI_TRY(const auto identity, session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
     identity_ = identity.front().text;
+    if (resumes && identity_ == candidate)
+      intake_.report_notice("warning: the consumer group " + options_.group +
+                            " is new or has been lost. If the stream still has entries that were delivered, they are delivered again");
     intake_.report_connected();
     while (!intake_.stopping()) {
       FLEXI_TRY(step());
@@ -298,13 +303,14 @@ class RedisSource final : public core::Source {
 
   Result<void> run(core::Intake& intake) override {
     auto consumer = intake.checkpoint();
+    bool resumes = !consumer.empty();
     if (consumer.empty()) {
       consumer = new_consumer_name();
       if (!intake.push(consumer)) return core::ok();
     }
     while (!intake.stopping()) {
       if (!intake.flush(kIdleWait)) continue;
-      auto result = GroupReader(session_, options_, consumer, intake).run();
+      auto result = GroupReader(session_, options_, consumer, intake).run(std::exchange(resumes, true));
       session_.close();
       // A deleted stream is not a failure: the next reader creates it again.
       if (!result && result.error().kind != core::ErrorKind::not_found && !intake.stopping()) return result;
