@@ -10,7 +10,7 @@ import pytest
 from conftest import envelope, eventually, run_cli
 from test_mongodb import SETTINGS, ready
 
-START = datetime.datetime(2023, 11, 14, tzinfo=datetime.timezone.utc)
+START = datetime.datetime(2023, 11, 14, tzinfo=datetime.UTC)
 CONTRACT = {"name": 1, "data": 1, "created_at": 1, "updated_at": 1}
 
 
@@ -86,7 +86,7 @@ def test_the_text_index_finds_whole_words_without_a_scan(indexed, query, found):
 def test_the_last_page_finds_undated_entries_without_a_scan(indexed):
     client, database = indexed
     first = database.logs.find_one({"data": "common needle"})
-    cursor = f"d{int(first['created_at'].replace(tzinfo=datetime.timezone.utc).timestamp()) * 1000:016x}ffff{first['_id']}"
+    cursor = f"d{int(first['created_at'].replace(tzinfo=datetime.UTC).timestamp()) * 1000:016x}ffff{first['_id']}"
     page = envelope(client.get("/logs", params={"cursor": cursor}), 200)["data"]
     assert [entry["data"] for entry in page] == ["common Hauptstraße Straße", "common error_code=7", "undated"]
     assert operations(database)[-1]["docsExamined"] < 10

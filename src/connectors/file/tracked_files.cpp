@@ -54,7 +54,7 @@ Result<void> TrackedFiles::scan() {
   auto listed = list_files(path_);
   if (listed && listed.value().size() > kMaxFiles)
     return core::invalid_argument("names more than " + std::to_string(kMaxFiles) + " files: use a narrower pattern");
-  auto unknown = match_by_identity(listed ? std::move(listed).value() : std::vector<ListedFile>());
+  auto unknown = match_by_identity(listed ? std::move(listed.value()) : std::vector<ListedFile>());
   if (several_) match_rotated_copies(unknown);
 
   // A file that has been compressed in place is its own successor.
