@@ -43,7 +43,7 @@ test: deps-test $(QUICK)/build.ninja ## build everything and run every test; the
 	@tools/run-tests $(QUICK)
 
 test-services: deps-test quick ## the system suite on real PostgreSQL, RabbitMQ, MongoDB and SMTP, each service a process (make test runs what such servers can change), and sources and destinations on a real Kafka
-	@FLEXI_TEST_ON=services FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system -n "$$(nproc)" -q -p no:cacheprovider -rs $(ARGS)
+	@FLEXI_TEST_MONGOD=install FLEXI_TEST_ON=services FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system -n "$$(nproc)" -q -p no:cacheprovider -rs $(ARGS)
 	@tools/deps services
 	@FLEXI_TEST_ON=services FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/endpoints -k kafka -q -p no:cacheprovider -rs
 

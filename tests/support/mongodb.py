@@ -56,10 +56,8 @@ def cache_folder(name):
 
 @functools.cache
 def mongod():
-    """The one on PATH, or one that micromamba installs once. None if neither runs here, or FLEXI_TEST_FERRETDB is set."""
-    if os.environ.get("FLEXI_TEST_FERRETDB"):
-        return None
-    if (found := shutil.which("mongod")) or not shutil.which("micromamba"):
+    """The one on PATH, or with FLEXI_TEST_MONGOD=install one that micromamba installs once. None if neither runs here."""
+    if (found := shutil.which("mongod")) or os.environ.get("FLEXI_TEST_MONGOD") != "install" or not shutil.which("micromamba"):
         return found
     folder = cache_folder(MONGODB.replace("=", "-"))
     program = folder / "prefix/bin/mongod"

@@ -103,7 +103,6 @@ TEST_F(MongoLedgerTest, ReplicasHaveOneBookAndEachSeesWhatAllHaveStored) {
 
 TEST_F(MongoLedgerTest, WhatAProcessThatDiedHasStoredIsCountedAndItsSlotIsFreed) {
   options.abandoned_after = std::chrono::milliseconds(400);
-  auto store = open();
   {
     // As a process that was killed: it has a slot, has written, and tells nobody.
     Ledger gone(direct_options);
@@ -120,6 +119,7 @@ TEST_F(MongoLedgerTest, WhatAProcessThatDiedHasStoredIsCountedAndItsSlotIsFreed)
     repeats[0].id("_id", ObjectId::generate()).text("via", "amqp").boolean("off", true).integer("seq", range.first + 8);
     ASSERT_TRUE(session.insert(gone.repeats(), repeats).refused.empty());
   }
+  auto store = open();  // only now, or it could close the slot before the slow first insert
   const auto expect = [&] {
     expect_line(*store, "http", 5, 5, 0);
     expect_line(*store, "amqp", -1, 2, 1);
@@ -163,6 +163,7 @@ TEST_F(MongoLedgerTest, AProcessThatWasAwayTooLongWritesNothingUntilItHasASlotAg
 }
 
 TEST_F(MongoLedgerTest, WhatBrokeOffIsCountedWhenItIsThereAndNotWhenItIsNot) {
+  options.uri += "&retryWrites=false";  // with a replica set, the driver would hide one cut
   auto store = open();
   for (auto how : {Cut::before, Cut::after}) {
     gate->cut("insert", options.collection, how);

@@ -144,6 +144,7 @@ TEST_F(MongoLogStoreTest, ABatchIsWhatCameWhileTheLastOneRan) {
 }
 
 TEST_F(MongoLogStoreTest, AConnectionThatBreaksInAStatementIsUnavailableMaybeSentAndHeals) {
+  options.uri += "&retryWrites=false";  // with a replica set, the driver would hide one cut
   auto store = open();
   for (auto how : {Cut::before, Cut::after}) {
     const auto record = entry();
