@@ -39,8 +39,13 @@ def test_a_race_is_drawn_counted_and_saved(lab, tmp_path):
     chosen = lab.values("input[name=ways]")
     assert {DIRECT, "http", "grpc", "rpc", "amqp"} == set(chosen)
     set_up(lab, rate=20, seconds=2)
+    # On a busy machine, the race can end between two looks of the driver.
+    lab.driver.execute_script("""
+        new MutationObserver(() => {
+            if (document.getElementById("lab-stop")?.textContent.trim() === "Stop") window.wasUnderWay = true;
+        }).observe(document.body, {subtree: true, childList: true, characterData: true});""")
     lab.click("lab-start")
-    eventually(lambda: ways(lab) == chosen and lab.text("lab-stop") == "Stop", "it is under way")
+    eventually(lambda: ways(lab) == chosen and lab.driver.execute_script("return window.wasUnderWay"), "it is under way")
     eventually(lambda: "was quickest" in lab.text("lab-verdict") and lab.text("lab-stop") == "Again", "it ends with a verdict", seconds=40)
     assert drawn(lab, 0) and drawn(lab, 1)
     for button in lab.all(".results .card-head button"):
