@@ -10,9 +10,9 @@ TEST(FileEndpoint, WantsAFile) {
   EXPECT_TRUE(make_source(drivers::Endpoint::parse("file:orders.jsonl").value()));
   EXPECT_TRUE(make_source(drivers::Endpoint::parse("-").value()));
   for (auto* url : {"file:", "file://host/orders.jsonl"}) EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
-  EXPECT_TRUE(make_source(drivers::Endpoint::parse("file:x?folow=yes").value())
-                  .error()
-                  .message.starts_with("file:x: has no option \"folow\": there are follow, format, charset"));
+  EXPECT_EQ(make_source(drivers::Endpoint::parse("file:x?folow=yes").value()).error().message,
+            "file:x: has no option \"folow\": "
+            "there are follow, format, charset, delimiter, header, skip, columns, quotes, types, dates, decimal, null; did you mean follow?");
 }
 
 TEST(FileEndpoint, KnowsFormatsAndCharsets) {
