@@ -151,7 +151,8 @@ class System:
 
     def dead_letters(self):
         with self.broker.client() as client:
-            page = client.get("/dlq", params={"limit": 500})
+            # RabbitMQ cannot read a quorum queue while a starting process still declares it.
+            [page] = eventually(lambda: [page for page in [client.get("/dlq", params={"limit": 500})] if page.status_code != 503], "the dead letters can be read")
             assert page.status_code == 200, page.text
             return page.json()["data"]
 

@@ -231,6 +231,15 @@ def test_what_is_no_message_is_a_dead_letter_with_its_reason_and_can_be_discarde
     assert other.depth("flexi.log.dlq") == 0 and other.depth("flexi.log") == 0
 
 
+def test_a_missing_dead_letter_queue_does_not_hide_the_others(flexi, other):
+    other.publish("logs_topic", "log.ERROR", b"no json")
+    eventually(lambda: other.depth("flexi.log.dlq") == 1, "it is a dead letter")
+    other.channel.queue_delete("flexi.mail.dlq")
+    with flexi.client() as client:
+        [letter] = envelope(client.get("/dlq"), 200)["data"]
+        envelope(client.delete(f"/dlq/{letter['id']}"), 200)
+
+
 def test_two_listeners_share_one_queue(make_instance, vhost, unique):
     both = [ready(make_instance(settings=settings(vhost.url)).start()) for _ in range(2)]
     with Foreign(vhost.url) as other:

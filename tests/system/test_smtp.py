@@ -491,6 +491,7 @@ def victim(request, make_sending, make_instance, make_gate, smtp):
 
 def test_kill_9_under_load_sends_nothing_again_that_was_noted(victim, smtp):
     asked, killed, move = victim
+    connections = 4  # the default of smtp.connections
     taken, noted, caught = [], [], []
     with Senders(asked) as senders:
         for _ in range(3):
@@ -500,11 +501,13 @@ def test_kill_9_under_load_sends_nothing_again_that_was_noted(victim, smtp):
             taken.extend(smtp.all_taken())
             noted.append((noted_as(SENT, killed), len(taken)))
             caught.extend(noted_as(SENDING, killed))
+            assert len(set(subjects(taken[noted[-2][1] if len(noted) > 1 else 0:])) - noted[-1][0]) <= connections, "sent, and not noted"
             killed.start()
             move()
         senders.wait_for(20)
     drain(asked, smtp, senders, taken)
     for ids, until in noted:
         assert ids and ids.isdisjoint(subjects(taken[until:])), "noted, and sent again"
-    # A mail may come once more for each kill that caught it between its claim and its note. How many those are depends on the disk.
+    # A mail may come once more for each kill that caught it between its claim and its note.
     assert {key: count for key, count in subjects(taken).items() if count > 1 + caught.count(key)} == {}
+    assert len(taken) - len(subjects(taken)) <= 3 * connections

@@ -54,7 +54,7 @@ mailers::once::OnceOptions once_options(const Settings& settings) {
       .retry = smtp.deferred_retry,
       .max_retry = std::max(smtp.deferred_retry, kLongestWait),
       .give_up = smtp.deferred_for};
-  return {.max_under_way = static_cast<std::size_t>(smtp.connections + smtp.queue_limit), .waiting = waiting};
+  return {.max_under_way = static_cast<std::size_t>(smtp.connections + smtp.queue_limit), .connections = static_cast<std::size_t>(smtp.connections), .waiting = waiting};
 }
 
 struct Mail {

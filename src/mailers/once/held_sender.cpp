@@ -9,12 +9,19 @@ namespace flexi::mailers::once {
 
 namespace asio = boost::asio;
 
-core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::RenderedMail mail, std::int64_t token, core::CallContext context) {
+core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::RenderedMail mail, std::int64_t token, SendSlots::Slot& slot, core::CallContext context) {
   using namespace asio::experimental::awaitable_operators;
   auto id = mail.id;
-  auto first = co_await (sender_.deliver(std::move(mail), std::move(context)) || hold(std::move(id), token));
+  auto first = co_await (send(std::move(mail), slot, std::move(context)) || hold(std::move(id), token));
   if (first.index() == 0) co_return std::get<0>(std::move(first));
   co_return core::internal("internal error", "a claim was held for longer than its mail was sent");
+}
+
+core::awaitable<core::Result<core::Delivered>> HeldSender::send(core::RenderedMail mail, SendSlots::Slot& slot, core::CallContext context) {
+  co_await slot.acquire();
+  // Not "too late": the mail's own time has not begun.
+  if (context.expired()) co_return core::unavailable("all connections to the SMTP server were in use");
+  co_return co_await sender_.deliver(std::move(mail), std::move(context));
 }
 
 /// Ends by being cancelled.

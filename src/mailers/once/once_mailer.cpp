@@ -99,6 +99,7 @@ struct OnceMailer::Impl {
   const OnceOptions options;
   runtime::LogSink& log;
   runtime::TaskScope scope;
+  SendSlots slots;
   HeldSender sender;
   WaitingMails waiting;
   std::atomic<std::size_t> under_way{0};
@@ -110,8 +111,8 @@ struct OnceMailer::Impl {
   bool stopped = false;  ///< what ran was cancelled
 
   Impl(core::Mailer& s, core::SentMails& l, OnceOptions o, asio::any_io_executor executor, runtime::LogSink& sink, runtime::Metrics& metrics)
-      : ledger(l), options(o), log(sink), scope(std::move(executor), "mails", sink), sender(s, l, o.waiting.lease),
-        waiting(sender, l, o.waiting, scope.executor(), sink) {
+      : ledger(l), options(o), log(sink), scope(std::move(executor), "mails", sink), slots(scope.executor(), o.connections), sender(s, l, o.waiting.lease),
+        waiting(sender, slots, l, o.waiting, scope.executor(), sink) {
     const auto outcome = [&](const char* name) {
       return metrics.counter("flexi_smtp_mails_total", "Mails handed to the SMTP server, by outcome", {{"outcome", name}});
     };
@@ -154,7 +155,8 @@ struct OnceMailer::Impl {
     }
     claimed = true;
     auto message = mail.to.size() > 1 ? mail.mime : std::string();  // in case it is taken for some and not for others
-    auto result = co_await sender.deliver(std::move(mail), claim.value().token, std::move(context));
+    SendSlots::Slot slot(slots);
+    auto result = co_await sender.deliver(std::move(mail), claim.value().token, slot, std::move(context));
     count(result);
     if (result) {
       co_await note_sent(id, claim.value().token, taken(id, std::move(message), result.value()));

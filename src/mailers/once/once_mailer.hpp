@@ -16,6 +16,7 @@ namespace flexi::mailers::once {
 
 struct OnceOptions {
   std::size_t max_under_way = 1000;  ///< mails that are claimed, sent and noted at once; one more is `overloaded`
+  std::size_t connections = 4;       ///< mails that are being sent, or sent and not noted yet: the most that a crash repeats
   WaitingOptions waiting{};          ///< its lease and note_retry are every mail's
 };
 

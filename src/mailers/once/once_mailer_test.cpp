@@ -313,6 +313,29 @@ TEST_F(OnceMailerTest, NotMoreThanSoManyAtOnce) {
   EXPECT_TRUE(deliver(mail("b")));
 }
 
+TEST_F(OnceMailerTest, AConnectionSendsNoMoreUntilItsLastMailIsNoted) {
+  make({.connections = 2, .waiting = {.note_retry = 1ms}});
+  ledger.unwritable = 1'000'000'000;
+  std::vector<std::future<Result<Delivered>>> answers;
+  for (const auto* id : {"a", "b", "c", "d", "e", "f", "g"}) answers.push_back(begin(mail(id)));
+  settle([&] { return ledger.rows.size() == 7 && ledger.notes > 20; });
+  EXPECT_EQ(sender.begun, 2);
+  asio::post(shards.executor(0), [&] { ledger.unwritable = 0; });
+  for (auto& answer : answers) EXPECT_EQ(answer.get().value(), Delivered::sent);
+  EXPECT_EQ(sender.sent, 7);
+}
+
+TEST_F(OnceMailerTest, AStopEndsMailsThatWaitForAConnection) {
+  make({.connections = 1, .waiting = {.note_retry = 1h}});
+  ledger.unwritable = 1;
+  auto first = begin(mail("a")), second = begin(mail("b"));
+  settle([&] { return ledger.rows.size() == 2 && ledger.notes == 1; });
+  stop(0ms);
+  EXPECT_FALSE(first.get());
+  EXPECT_FALSE(second.get());
+  EXPECT_EQ(sender.sent, 1);
+}
+
 TEST_F(OnceMailerTest, StoppingWaitsForWhatRunsAndTakesNoMore) {
   make();
   sender.held = true;

@@ -32,6 +32,7 @@ awaitable<void> WaitingMails::run() {
 std::chrono::milliseconds WaitingMails::next_try(std::chrono::milliseconds age) const { return std::min(std::max(age, options_.retry), options_.max_retry); }
 
 awaitable<void> WaitingMails::try_again(WaitingMail mail) {
+  SendSlots::Slot slot(slots_);
   RefusedRecipients left;
   for (auto& one : mail.refused) {
     if (!one.waiting) {
@@ -39,7 +40,7 @@ awaitable<void> WaitingMails::try_again(WaitingMail mail) {
       continue;
     }
     core::RenderedMail again{.id = mail.id, .from = mail.from, .to = {one.address}, .mime = mail.mime};
-    const auto result = co_await sender_.deliver(std::move(again), mail.token, CallContext{});
+    const auto result = co_await sender_.deliver(std::move(again), mail.token, slot, CallContext{});
     if (!result) left.push_back(judge(mail, std::move(one.address), result.error()));
   }
   for (;;) {

@@ -21,11 +21,11 @@ struct WaitingOptions {
 
 /// Sends mails that a server took for some recipients to those whom it refused for now (4xx), until it takes or refuses them, or they have waited
 /// for long enough. Source: RFC 5321 section 4.5.4.1
-/// Lifetime/threads: the executor's thread; `sender`, `ledger`, `log` outlive it
+/// Lifetime/threads: the executor's thread; `sender`, `slots`, `ledger`, `log` outlive it
 class WaitingMails {
  public:
-  WaitingMails(HeldSender& sender, core::SentMails& ledger, WaitingOptions options, const boost::asio::any_io_executor& executor, runtime::LogSink& log)
-      : sender_(sender), ledger_(ledger), options_(options), log_(log), pause_(executor) {}
+  WaitingMails(HeldSender& sender, SendSlots& slots, core::SentMails& ledger, WaitingOptions options, const boost::asio::any_io_executor& executor, runtime::LogSink& log)
+      : sender_(sender), slots_(slots), ledger_(ledger), options_(options), log_(log), pause_(executor) {}
 
   /// Runs until stop(), or until it is cancelled.
   core::awaitable<void> run();
@@ -39,6 +39,7 @@ class WaitingMails {
   core::RefusedRecipient judge(const core::WaitingMail& mail, std::string address, const core::Error& error) const;
 
   HeldSender& sender_;
+  SendSlots& slots_;
   core::SentMails& ledger_;
   const WaitingOptions options_;
   runtime::LogSink& log_;

@@ -14,7 +14,7 @@ using Clock = core::CallContext::Clock;
 
 namespace {
 
-constexpr std::uint16_t kLockChannel = 1;
+constexpr std::uint16_t kLockChannel = 1, kProbeChannel = 3;
 constexpr std::size_t kGetsAtOnce = 64;
 constexpr auto kLockPause = std::chrono::milliseconds(20);
 
@@ -158,6 +158,19 @@ core::awaitable<Result<void>> lock(Visit& visit, const Shared& shared) {
   }
 }
 
+/// False for a dead-letter queue that was deleted, or that a starting process has yet to declare.
+core::awaitable<Result<bool>> exists(Connection& connection, const std::string& queue) {
+  if (!connection.is_open(kProbeChannel)) {
+    FLEXI_CO_TRY(co_await connection.open_channel(kProbeChannel, nullptr));
+  }
+  amqp_queue_declare_t declare{0, bytes_of(queue), 1, 0, 0, 0, 0, amqp_empty_table};
+  FLEXI_CO_TRY(auto seen, co_await connection.call(kProbeChannel, AMQP_QUEUE_DECLARE_METHOD, &declare));
+  if (!seen.refused()) co_return true;
+  // A queue whose node is down is refused with the same code, and it may hold messages.
+  if (seen.text.starts_with("NOT_FOUND - no queue ")) co_return false;
+  co_return core::unavailable("the dead letters can't be looked at", seen.text);
+}
+
 /// The whole of a visit to the dead letters, but for its end.
 core::awaitable<Result<void>> visit_queues(Visit& visit, const Shared& shared, Looker& looker) {
   auto executor = co_await asio::this_coro::executor;
@@ -167,6 +180,8 @@ core::awaitable<Result<void>> visit_queues(Visit& visit, const Shared& shared, L
   if (!locked) co_return locked.error();
   for (auto& work : shared.topology.works()) {
     if (work.dead.empty() || !looker.wants(work)) continue;
+    FLEXI_CO_TRY(const bool declared, co_await exists(visit.connection, work.dead));
+    if (!declared) continue;
     Letters letters(visit.connection, shared, executor);
     auto result = co_await letters.open();
     if (result && looker.wants_all()) {
