@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/shape.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <regex>
 
@@ -47,6 +48,14 @@ std::string find_text_operand(const std::string& when) {
   return cases.empty() ? "" : "CASE" + cases + " END";
 }
 
+/// In `"total" > 100`, SQLite takes the unknown name for a string, and so selects every message.
+void warn_of_quoted_name(const std::string& when, const std::vector<std::string>& columns, const Shape::Warn& warn) {
+  const std::regex pattern(R"re((?:^|\(|\b(?:and|or|not)\b)\s*(["'])([^"']*)\1\s*(?:[<>]=?|[=!]=|=|<>)\s*[-+.]*\d)re", std::regex::icase);
+  std::smatch match;
+  if (!std::regex_search(when, match, pattern) || (match[1] == '"' && std::ranges::count(columns, match[2].str()) > 0)) return;
+  warn("when compares text with a number: \"" + match[2].str() + "\" is a constant (a field is written payload ->> '$." + match[2].str() + "')");
+}
+
 bool is_quoted(std::string_view json, std::string_view text) {
   if (!json.starts_with('"') || json.size() < text.size() + 2) return false;
   std::string quoted;
@@ -77,6 +86,7 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
   FLEXI_TRY(compile(impl->when, "when", when, "% IS TRUE"));
   FLEXI_TRY(compile(impl->shape, "shape", shape, "json_quote(%)"));
   impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
+  if (warn && !when.empty()) warn_of_quoted_name(when, columns, warn);
   impl->warn = std::move(warn);
   if (impl->warn && !when.empty()) (void)compile(impl->text_operand, "when", find_text_operand(when), "%");  // the match may have been inside a string
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));

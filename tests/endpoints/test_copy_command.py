@@ -130,3 +130,21 @@ def test_connectors_describe_themselves():
         assert len(connector["source"]) > 1, connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/connectors/options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make settings`"
+
+
+@pytest.mark.parametrize(("name", "content"), [("out.csv", "a\n1\n".encode("utf-16")), ("out.json", b'{"a": 1}'), ("out.json", b"[1, 2]")])
+def test_an_output_that_cannot_be_appended_to_ends_it(tmp_path, name, content):
+    (tmp_path / "in").write_text('{"a":2}\n')
+    (tmp_path / name).write_bytes(content)
+    assert "name another file" in run_copy(tmp_path, "in", name, status=1).said
+    assert (tmp_path / name).read_bytes() == content
+
+
+def test_an_output_that_is_not_created_is_named(tmp_path):
+    (tmp_path / "in.csv").write_text("id,name\n")
+    assert "out.jsonl was not created" in run_copy(tmp_path, "in.csv", "out.jsonl").said
+
+
+@pytest.mark.parametrize(("when", "warns"), [('"total" > 100', True), ("1 AND 'total' = 5", True), ("payload ->> 'total' > 100", False), ('"key" = 5', False)])
+def test_a_quoted_name_in_a_filter_draws_a_warning(tmp_path, when, warns):
+    assert ("is a constant" in run_copy(tmp_path, "-", "-", "--when", when, stdin=b'{"total":1}\n').said) == warns

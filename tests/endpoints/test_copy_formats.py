@@ -255,3 +255,8 @@ def test_utf8_is_not_appended_to_a_table_in_another_encoding(tmp_path):
     with copying(tmp_path, "in", "out.csv") as copy:
         eventually(lambda: "is not UTF-8" in copy.said(), "it refuses the file")
     assert (tmp_path / "out.csv").read_bytes() == b"name\nM\xfcller\n"
+
+
+@pytest.mark.parametrize("charset", ["utf-16le", "UTF-16BE", "utf-8"])
+def test_a_unicode_charset_may_be_named(tmp_path, charset):
+    assert rows_of(tmp_path, "a.csv", "名前,id\n花子,1\n".encode(charset), f"?charset={charset}") == [{"名前": "花子", "id": "1"}]

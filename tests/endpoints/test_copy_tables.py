@@ -136,3 +136,28 @@ def test_the_summary_says_what_a_destination_already_had(server, tmp_path, kind)
     for name, said in (("a", "0 filtered)"), ("b", "1 already there")):
         (tmp_path / f"{name}.csv").write_text(f"id,value\n1,{name}\n")
         assert said in run_copy(tmp_path, f"{name}.csv?id=id", destination).said
+
+
+def test_a_point_in_a_file_with_semicolons_is_not_guessed(server, tmp_path):
+    server.run("CREATE TABLE amounts (id int, amount numeric)")
+    (tmp_path / "a.csv").write_text("id;amount\n1;1.234\n2;0.125\n3;12.5\n")
+    assert '"1.234" is ambiguous' in run_copy(tmp_path, "a.csv?types=amount:number", "-", "--peek", status=1).said
+    assert '"1.234" is ambiguous' in run_copy(tmp_path, "a.csv", server.destination("amounts"), status=1).said
+    run_copy(tmp_path, "a.csv?decimal=,", server.destination("amounts"), "--retry-failed")
+    (tmp_path / "b.csv").write_text("id,amount\n4,1.234\n")
+    run_copy(tmp_path, "b.csv", server.destination("amounts"))
+    assert server.run("SELECT amount::text FROM amounts ORDER BY id") == [("1234",), ("0.125",), ("12.5",), ("1.234",)]
+
+
+def test_a_cell_named_payload_goes_into_that_column(server, tmp_path):
+    server.run("CREATE TABLE events (kind text, payload jsonb)")
+    (tmp_path / "a.csv").write_text('kind,payload\npaid,"{""total"": 5}"\n')
+    (tmp_path / "b.csv").write_text("kind,total\npaid,5\n")
+    run_copy(tmp_path, "*.csv", server.destination("events"))
+    assert server.run("SELECT * FROM events") == [("paid", {"total": 5}), (None, {"kind": "paid", "total": "5"})]
+
+
+def test_a_misspelt_upsert_key_ends_the_copy(server, tmp_path):
+    server.run("CREATE TABLE keyed (id int PRIMARY KEY)")
+    (tmp_path / "a.csv").write_text("id\n1\n")
+    assert 'names the column "di"' in run_copy(tmp_path, "a.csv", server.destination("keyed") + "?upsert=di", status=1).said

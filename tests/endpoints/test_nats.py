@@ -112,6 +112,13 @@ def test_an_address_is_tried(nats, tmp_path):
     assert said.count("can't be reached") == 2, said
 
 
+def test_check_config_notices_a_subject_that_the_named_stream_lacks(nats, tmp_path):
+    nats.create("invoices")
+    assert tried(tmp_path, nats.source("invoices") + "?stream=invoices")[0] == 0
+    code, said = tried(tmp_path, nats.source("invocies") + "?stream=invoices")
+    assert (code, "does not have this subject" in said) == (3, True), said
+
+
 @pytest.mark.parametrize(
     ("options", "warned"), [("", "loses messages where no stream"), ("?stream=none", "who is away misses messages"), ("?stream=ORDERS", None)]
 )

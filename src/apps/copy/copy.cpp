@@ -31,6 +31,12 @@ void announce_nothing_new(const CopyAddresses& addresses, const CopyObserver& ob
   observer.notice(notice + " (--restart copies it again)");
 }
 
+void announce_missing_outputs(const CopyAddresses& addresses, const CopyObserver& observer) {
+  for (const auto& entry : addresses.action.to)
+    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path))
+      observer.notice(*path + " was not created, because there was nothing to write");
+}
+
 }  // namespace
 
 Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObserver& observer) {
@@ -46,6 +52,7 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   auto& copied = outcome.copied;
   if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() && addresses.can_restart)
     announce_nothing_new(addresses, observer);
+  else if (copied.end == Copied::End::complete && copied.written == 0) announce_missing_outputs(addresses, observer);
   // `copy FILE - | head` starts at the top each time, and a mistyped name leaves nothing behind.
   const bool is_abandoned =
       (copied.end == Copied::End::broken_pipe && addresses.writes_only_stdout()) || (copied.end == Copied::End::source_failed && copied.read == 0);

@@ -7,9 +7,12 @@
 #include "apps/copy/copy_folder.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "connectors/file/byte_input.hpp"
+#include "connectors/file/csv_layout.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps {
 
@@ -63,13 +66,31 @@ std::string address_of(const std::string& text) {
   return address + "?" + query;
 }
 
+/// Judged by the source's first file.
+bool may_have_decimal_commas(const Endpoint& source) {
+  namespace file = connectors::file;
+  const auto delimiter = option_of(source, "delimiter");
+  if (delimiter || source.path == "-") return delimiter == ";";
+  const auto files = file::list_files(runtime::expand_home(source.path));
+  if (!files || files.value().empty() || !files.value().front().status.is_regular) return false;
+  const auto& path = files.value().front().path;
+  const auto format = file::format_named(option_of(source, "format").value_or(""), path);
+  const auto head = file::head_of(file::open_to_read(path));
+  if (!file::is_table(format) || !head) return false;
+  const auto form = file::TextForm::of(head.value(), option_of(source, "charset").value_or(""));
+  const auto layout = file::detect_layout(head.value(), head.value().size() < file::kHeadBytes ? file::More::none : file::More::coming, form, format, {});
+  return layout && layout.value().may_have_decimal_commas();
+}
+
 /// How the source's cells are written concerns the table that converts them.
 std::string with_cell_options(std::string url, const Endpoint& source) {
   const auto endpoint = Endpoint::parse(url);
   if (source.scheme != "file" || !endpoint || !endpoint.value().scheme.starts_with("postgres")) return url;
-  for (const auto* name : {"dates", "decimal", "null"})
-    if (const auto value = option_of(source, name); value && !option_of(endpoint.value(), name))
-      url.append(url.find('?') == url.npos ? "?" : "&").append(name).append("=").append(percent_encoded(*value));
+  for (const std::string_view name : {"dates", "decimal", "null"}) {
+    auto value = option_of(source, name);
+    if (!value && name == "decimal" && may_have_decimal_commas(source)) value = "strict";
+    if (value && !option_of(endpoint.value(), name)) url.append(url.find('?') == url.npos ? "?" : "&").append(name).append("=").append(percent_encoded(*value));
+  }
   return url;
 }
 
@@ -97,6 +118,17 @@ Result<void> check_files(const CopyRequest& request, const CopyAddresses& addres
   }
   if (!request.rejects.empty() && addresses.source_path && connectors::file::would_read(*addresses.source_path, request.rejects))
     return core::invalid_argument("--rejects names a file that the source reads: name a file elsewhere");
+  return core::ok();
+}
+
+/// A misspelt key would otherwise be waited for, like a missing table or privilege.
+Result<void> check_upsert_keys(const CopyAddresses& addresses) {
+  for (const auto& entry : addresses.action.to) {
+    FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
+    if (!endpoint.scheme.starts_with("postgres") || !option_of(endpoint, "upsert")) continue;
+    FLEXI_TRY(const auto destination, check_destination(entry.url));
+    if (const auto probed = destination->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument) return probed.error();
+  }
   return core::ok();
 }
 
@@ -129,6 +161,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
     return source.wrong(option_of(source, "group") ? "--restart does not move a group that others may share: name a new group instead"
                                                    : "cannot be read again, so --restart does not apply");
   FLEXI_TRY(check_files(request, addresses));
+  FLEXI_TRY(check_upsert_keys(addresses));
   return addresses;
 }
 

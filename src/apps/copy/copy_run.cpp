@@ -47,7 +47,7 @@ class CopyRun {
       if (destination.ordered) destinations_.push_back(destination.ordered);
     }
     earlier_ = totals(flows_.pipeline().status());
-    if (earlier_.pending > 0) observer_.notice(std::to_string(earlier_.pending) + " messages are waiting from an earlier run, and are delivered first");
+    if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
     FLEXI_TRY(flows_.pipeline().configure(std::move(specs)));
     if (request_.retry_failed) {
       FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::replay));

@@ -20,6 +20,9 @@ struct CsvLayout {
   std::size_t required_cells = 0;     ///< the remaining columns have no name in the header, and may be absent
   std::size_t data_begin = 0;         ///< the byte offset of the first row after the header
   std::string notice{};               ///< a guess that the user should know of
+
+  /// Spreadsheets separate cells by semicolons where the comma is the decimal separator.
+  bool may_have_decimal_commas() const { return syntax.delimiter == ';'; }
 };
 
 /// Detects whatever the options leave open from the first rows.

@@ -95,7 +95,9 @@ class CsvParser final : public RecordParser {
   bool repeats_header(const std::vector<std::string_view>& cells) const {
     const auto& header = layout_.header;
     if (cells.size() != header.size() || !std::equal(cells.begin() + 1, cells.end(), header.begin() + 1)) return false;
-    return cells.front().starts_with("\xEF\xBB\xBF") || (keys_.size() > 1 && cells.front() == header.front());
+    constexpr std::string_view kMark = "\xEF\xBB\xBF";
+    if (keys_.size() > 1) return cells.front().starts_with(kMark) || cells.front() == header.front();
+    return cells.front().starts_with(kMark) && cells.front().find(header.front()) != std::string_view::npos;
   }
 
   Result<void> convert(const CsvRows::Row& row) {
@@ -170,7 +172,9 @@ Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvL
     if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the table does not have");
     types[static_cast<std::size_t>(found - names.begin())] = type;
   }
-  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types), options.cells));
+  auto cells = options.cells;
+  if (cells.decimal.empty() && layout.may_have_decimal_commas()) cells.decimal = "strict";
+  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types), std::move(cells)));
 }
 
 }  // namespace flexi::connectors::file

@@ -65,7 +65,11 @@ class FileDestination final : public core::Destination {
 
   Result<std::string> probe() override {
     if (const auto status = status_of(path_); status && status->is_folder) return core::unavailable(name_ + " is a folder: name a file in it");
-    if (path_ == "-" || ::access(path_.c_str(), W_OK) == 0) return std::string();
+    if (path_ == "-") return std::string();
+    if (::access(path_.c_str(), W_OK) == 0) {
+      FLEXI_TRY(check_foreign_content());
+      return std::string();
+    }
     if (errno != ENOENT || ::access(folder().c_str(), W_OK) != 0) return failure();
     return std::string("as a new file");
   }
@@ -73,6 +77,17 @@ class FileDestination final : public core::Destination {
  private:
   core::Error failure() const { return core::unavailable(name_ + " can't be written: " + std::strerror(errno)); }
   std::filesystem::path folder() const { return std::filesystem::path(path_).parent_path() / "."; }
+
+  /// A file with a journal may end in an interrupted batch, which only a delivery can repair.
+  Result<void> check_foreign_content() const {
+    const auto status = status_of(path_);
+    if (!status || !status->is_regular || status->size == 0 || status_of(journal_path(path_))) return core::ok();
+    FileDestination trial(path_, name_, options_, encoder_);
+    FLEXI_TRY(trial.open());
+    FLEXI_TRY(trial.read_head());
+    FLEXI_TRY(trial.end_of_records());
+    return core::ok();
+  }
 
   /// Opens the file that has the name now: logrotate or another process may have renamed the previous one.
   Result<void> open() {

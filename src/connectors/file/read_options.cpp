@@ -9,7 +9,7 @@ namespace flexi::connectors::file {
 void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("follow", follow, "Wait for more lines and new files, as tail -F does");
   v.field("format", format, "lines (the default), jsonl, json, csv, tsv, or auto: by each file's extension", {.one_of = kFormatNames});
-  v.field("charset", charset, "The encoding of a file that is neither UTF-8 nor UTF-16, such as windows-1252");
+  v.field("charset", charset, "The encoding, such as windows-1252; UTF-8 and UTF-16 are detected");
   v.field("delimiter", delimiter, "CSV: the character between cells, or tab; detected by default");
   v.field("header", header, "CSV: whether the first row names the columns");
   v.field("skip", skip, "CSV: the number of lines above the table; -1 detects a title", {.least = -1, .most = 1000});
@@ -20,7 +20,7 @@ void ReadOptions::describe(runtime::OptionVisitor& v) {
 }
 
 core::Result<void> ReadOptions::check() const {
-  if (!charset.empty() && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
+  if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
     return core::invalid_argument("the charset " + charset + " is not known: there are iso-8859-1, windows-1252 and the like; UTF-8 and UTF-16 need no name");
   FLEXI_TRY(parse_delimiter(delimiter));
   FLEXI_TRY(parse_cell_types(types));

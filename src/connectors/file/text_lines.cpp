@@ -1,14 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/text_lines.hpp"
 
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/charset.hpp"
 
 namespace flexi::connectors::file {
 
 using runtime::Encoding;
 
+std::optional<Encoding> encoding_named(std::string_view charset) {
+  auto name = runtime::in_lower_case(charset);
+  std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
+  if (name == "utf16" || name == "utf16le") return Encoding::utf16_le;
+  if (name == "utf16be") return Encoding::utf16_be;
+  return name == "utf8" ? std::optional(Encoding::utf8) : std::nullopt;
+}
+
 TextForm TextForm::of(std::string_view head, std::string charset) {
   TextForm form{.start = runtime::start_of_text(head), .charset = std::move(charset)};
+  if (const auto named = encoding_named(form.charset)) {
+    if (form.start.mark_bytes == 0) form.start.encoding = *named;
+    form.charset.clear();
+  }
   const auto unit = form.unit_bytes();
   std::size_t feeds = 0, lone_returns = 0;
   for (std::size_t i = 0; i + unit <= head.size(); i += unit) {

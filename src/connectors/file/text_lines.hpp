@@ -37,4 +37,7 @@ struct TextForm {
   }
 };
 
+/// None for a charset that is neither UTF-8 nor UTF-16.
+std::optional<runtime::Encoding> encoding_named(std::string_view charset);
+
 }  // namespace flexi::connectors::file

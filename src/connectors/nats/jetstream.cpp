@@ -200,6 +200,16 @@ Result<PublishAck> parse_publish_ack(const Frame& reply, const std::string& endp
   return code == kMessageTooLarge || code == kHeadersTooLarge ? core::invalid_argument(message) : core::unavailable(message);
 }
 
+/// False if that cannot be told: the login may not list streams, or the stream takes messages from other streams or subjects.
+static bool lacks_subject(Client& client, const Server& server, const std::string& stream, Clock::time_point deadline) {
+  const auto info = call_api(client, "STREAM.INFO." + stream, {}, deadline);
+  if (!info) return false;
+  for (const auto* setting : {"/config/mirror", "/config/sources", "/config/subject_transform"})
+    if (!value_at(info.value(), setting).is_null()) return false;
+  const auto names = call_api(client, "STREAM.NAMES", {{"subject", server.subject}}, deadline);
+  return names && std::ranges::count(texts_at(names.value(), "/streams"), stream) == 0;
+}
+
 Result<std::string> probe_subject(const Server& server) {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   Client client(server);
@@ -208,6 +218,8 @@ Result<std::string> probe_subject(const Server& server) {
   FLEXI_TRY(const auto stream, api.find_stream({}));
   if (stream.empty()) return std::string("core NATS: disconnected subscribers miss messages");
   FLEXI_TRY(api.stream_info(stream));
+  if (lacks_subject(client, server, stream, deadline))
+    return core::not_found(server.name + ": the stream " + stream + " does not have this subject (see: nats stream info " + stream + ")");
   return "stream " + stream;
 }
 

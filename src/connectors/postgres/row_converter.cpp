@@ -61,7 +61,8 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
   const auto refuse = [&](const std::string& why) { return core::unavailable(address.name + ": " + why); };
   Target target{.id = options.id == WriteOptions::kNoId ? nullptr : table.find(options.id)};
   for (const auto& name : runtime::parse_list(options.upsert))
-    if (!target.key.emplace_back(table.find_similar(name))) return refuse("the option upsert names the column \"" + name + "\", which the table does not have");
+    if (!target.key.emplace_back(table.find_similar(name)))
+      return core::invalid_argument(address.name + ": the option upsert names the column \"" + name + "\", which the table does not have");
   if (!target.key.empty()) {
     if (target.id && (!holds_ids(*target.id) || std::ranges::count(target.key, target.id) > 0)) target.id = nullptr;
     return target;
@@ -81,7 +82,7 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
 Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
   row_.columns.clear(), row_.cells.clear(), texts_.clear();
   row_.has_own_id = false;
-  if (target_.payload) {
+  if (target_.payload && !is_row_of_table(outgoing)) {
     row_.columns.push_back(target_.payload);
     row_.cells.push_back(payload_cell(outgoing.record));
   } else {
@@ -93,6 +94,13 @@ Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
     if (index == row_.columns.size() || !row_.cells[index]) return core::invalid_argument("column \"" + column->name + "\": the upsert key has no value");
   }
   return core::ok();
+}
+
+/// A CSV row that has a cell for the payload column, and none without a column, as in an export of the same table.
+bool RowConverter::is_row_of_table(const core::Outgoing& outgoing) {
+  if (!outgoing.is_csv_row || target_.payload->base_type == "bytea" || !parser_.parse(outgoing.record.value_bytes())) return false;
+  const auto column_of = [this](const runtime::JsonMember& field) { return table_.find_similar(field.name); };
+  return std::ranges::count(parser_.members(), target_.payload, column_of) == 1 && std::ranges::count(parser_.members(), nullptr, column_of) == 0;
 }
 
 std::string_view RowConverter::keep_as_json(std::string_view text) {
@@ -170,7 +178,7 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
   if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
   const auto& options = options_.cells;
   if (column.category == 'N' && !column.base_type.starts_with("reg")) {
-    if (runtime::is_json_number(text) && (options.decimal != "," || text.find('.') == text.npos)) return Cell(text);
+    if (runtime::is_json_number(text) && (options.decimal.empty() || options.decimal == "." || text.find('.') == text.npos)) return Cell(text);
     auto number = runtime::read_number(text, options);
     if (number) return Cell(keep(std::move(number).value()));
     const bool has_currency = column.is_money() && text.find_first_not_of("0123456789.,+- ") != text.npos;

@@ -54,6 +54,7 @@ class RowConverter {
 
  private:
   using Cell = std::optional<std::string_view>;
+  bool is_row_of_table(const core::Outgoing& outgoing);
   Cell payload_cell(const core::Record& record);
   core::Result<void> add_fields(const core::Outgoing& outgoing);
   core::Result<void> match_columns(const std::vector<runtime::JsonMember>& fields);

@@ -76,13 +76,14 @@ std::string_view date_order(const std::array<std::string_view, 3>& parts, std::s
 
 void CellOptions::describe(OptionVisitor& v) {
   v.field("dates", dates, "The order of day, month and year in dates such as 03.04.2026: dmy, mdy or ymd");
-  v.field("decimal", decimal, "The decimal separator of numbers, a point or a comma; the other one may group thousands");
+  v.field("decimal", decimal, "The decimal separator of numbers, a point or a comma; the other one may group thousands. strict refuses 1.234 as ambiguous");
   v.field("null", null, "A text that stands for a missing value, such as n/a");
 }
 
 Result<void> CellOptions::check() const {
   if (!dates.empty() && dates != "dmy" && dates != "mdy" && dates != "ymd") return core::invalid_argument("option dates must be dmy, mdy or ymd");
-  if (!decimal.empty() && decimal != "." && decimal != ",") return core::invalid_argument("option decimal must be a point or a comma");
+  if (!decimal.empty() && decimal != "." && decimal != "," && decimal != "strict")
+    return core::invalid_argument("option decimal must be a point, a comma or strict");
   return core::ok();
 }
 
@@ -97,8 +98,8 @@ bool is_json_number(std::string_view text) {
 Result<std::string> read_number(std::string_view cell, const CellOptions& options) {
   cell = trimmed(cell);
   auto number = parse_number(cell, options.decimal == "," ? ',' : '.');
-  const bool has_comma = cell.find(',') != cell.npos;
-  if (options.decimal.empty() && has_comma && parse_number(cell, ','))
+  const auto doubtful = options.decimal.empty() ? "," : options.decimal == "strict" ? ",." : "";
+  if (cell.find_first_of(doubtful) != cell.npos && parse_number(cell, ','))
     return core::invalid_argument(number ? "is ambiguous (add ?decimal=, or ?decimal=. to name the decimal separator)"
                                          : "is not a number (if the comma is its decimal separator, add ?decimal=,)");
   if (number) return std::move(*number);
