@@ -42,10 +42,10 @@ test: deps-test $(QUICK)/build.ninja ## build everything and run every test; the
 	@ninja -C $(QUICK)
 	@tools/run-tests $(QUICK)
 
-test-services: deps-test quick ## the system suite on real PostgreSQL, RabbitMQ, MongoDB and SMTP, each service a process (make test runs what such servers can change), and sources and destinations on a real Kafka
-	@FLEXI_TEST_MONGOD=install FLEXI_TEST_ON=services FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system -n "$$(nproc)" -q -p no:cacheprovider -rs $(ARGS)
+test-services: deps-test quick ## each service as a process on real servers, a real Kafka, a MongoDB replica set, and the newest server versions
+	@ninja -C $(QUICK) kafka_mock
 	@tools/deps services
-	@FLEXI_TEST_ON=services FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/endpoints -k kafka -q -p no:cacheprovider -rs
+	@tools/test-services $(QUICK)/flexiconnect $(ARGS)
 
 soak: deps-test quick ## what takes long by its nature: outages of 20 s (make test has a short one of each), then faults at random for MINUTES; SEED repeats a run
 	@FLEXI_SOAK_MINUTES=$(MINUTES) FLEXI_SOAK_SEED=$(SEED) tools/soak $(QUICK)/flexiconnect $(ARGS)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logs in MongoDB: what the logger stores beside one insert per request, on the same server in the same run."""
-import json, os, pathlib, statistics, subprocess, sys, time, urllib.request
+import contextlib, json, os, pathlib, statistics, subprocess, sys, time, urllib.request
 
 from processes import Server, median, table, wrk
 
@@ -29,6 +29,15 @@ def bare(build, url, database, threads, seconds, documents=1):
     return float(subprocess.check_output([build / "mongo_insert_bench", url, database, str(threads), str(seconds), str(documents)]))
 
 
+def prepare_like_the_logger(build, folder, server, database):
+    """Lets the logger store one entry and build its indexes."""
+    with logger(build, folder, server.url, database) as ours, contextlib.closing(server.client()) as client:
+        urllib.request.urlopen(urllib.request.Request(ours.url + "/log", BODY.encode(), {"Content-Type": "application/json"})).read()
+        indexes = None
+        while indexes != (indexes := client[database]["logs"].index_information()):
+            time.sleep(1)
+
+
 def measure(folder, build, rounds, seconds):
     if reason := mongodb.why_not():
         print(f"### Logs in MongoDB\n\n{reason}\n")
@@ -39,6 +48,7 @@ def measure(folder, build, rounds, seconds):
             kind = "FerretDB 1.24 with SQLite" if server.is_ferretdb else "mongod"
             # A database of its own for each figure: FerretDB slows down as a collection grows, and so does a real server a little.
             for number in range(rounds):
+                prepare_like_the_logger(build, folder, server, f"bulk-{number}")
                 results["bulk"].append(bare(build, server.url, f"bulk-{number}", 1, seconds, IN_FLIGHT))
                 for name, in_flight in (("64", IN_FLIGHT), ("1", 1)):
                     results["bare" + name].append(bare(build, server.url, f"bare{name}-{number}", in_flight, seconds))
@@ -53,5 +63,5 @@ def measure(folder, build, rounds, seconds):
     table(["", "per second", "p50 ms"], [
         [f"(a) logger, {IN_FLIGHT} in flight", *log64], ["(b) logger, one at a time", *log1],
         [f"(c) bare libmongoc, one insert per request, {IN_FLIGHT} in flight", bare64, ""], ["(d) bare libmongoc, one insert per request, one at a time", bare1, ""],
-        [f"(e) bare libmongoc, {IN_FLIGHT} in each insert: what the server takes", bulk, ""]])
-    table(["", "measured", "aim"], [["(a) / (c)", log64[0] / bare64, "≥ 10"], ["(a) / (e)", log64[0] / bulk, ""], ["(a) / (d)", log64[0] / bare1, ""], ["(b) / (d)", log1[0] / bare1, ""]])
+        [f"(e) bare libmongoc, {IN_FLIGHT} in each insert, same fields and indexes", bulk, ""]])
+    table(["", "measured", "aim"], [["(a) / (c)", log64[0] / bare64, "≥ 10"], ["(a) / (e)", log64[0] / bulk, "≥ 0.6"], ["(a) / (d)", log64[0] / bare1, ""], ["(b) / (d)", log1[0] / bare1, ""]])

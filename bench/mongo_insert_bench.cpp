@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // `mongo_insert_bench URI DATABASE THREADS SECONDS DOCUMENTS` prints documents/s, DOCUMENTS in each insert: 1 as a service without group commit does
-// it, more to see what the server takes.
+// it, more to see what the server takes. If the collection has a document, that is the model for the new ones.
 #include <mongoc/mongoc.h>
 
 #include <atomic>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <random>
 #include <string>
 #include <thread>
 #include <vector>
@@ -14,6 +15,17 @@
 namespace {
 
 std::atomic<bool> failed{false};
+
+/// The fields of a stored document, but for those that differ in each. Empty if there is none.
+bson_t* model_of(mongoc_collection_t* logs) {
+  bson_t *model = bson_new(), *all = bson_new();
+  mongoc_cursor_t* cursor = mongoc_collection_find_with_opts(logs, all, nullptr, nullptr);
+  if (const bson_t* found = nullptr; mongoc_cursor_next(cursor, &found))
+    bson_copy_to_excluding_noinit(found, model, "_id", "name", "data", "created_at", "updated_at", "trace_id", "seq", nullptr);
+  mongoc_cursor_destroy(cursor);
+  bson_destroy(all);
+  return model;
+}
 
 /// @return documents that the majority has
 long insert_until(mongoc_client_pool_t* pool, const char* database, std::chrono::steady_clock::time_point end, std::size_t batch) {
@@ -24,18 +36,28 @@ long insert_until(mongoc_client_pool_t* pool, const char* database, std::chrono:
   mongoc_write_concern_set_journal(concern, true);
   mongoc_collection_set_write_concern(logs, concern);
   const std::string data(100, 'x');
-  long count = 0;
+  bson_t* model = model_of(logs);
+  std::mt19937_64 random(std::random_device{}());
+  long count = 0, sequence = 0;
   std::vector<bson_t*> documents(batch);
   while (std::chrono::steady_clock::now() < end && !failed) {
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
-    for (auto& document : documents)
+    for (auto& document : documents) {
       document = BCON_NEW("name", BCON_UTF8("event"), "data", BCON_UTF8(data.c_str()), "created_at", BCON_DATE_TIME(now), "updated_at", BCON_DATE_TIME(now));
+      if (bson_empty(model)) continue;
+      bson_concat(document, model);
+      char trace[33];
+      std::snprintf(trace, sizeof trace, "%016lx%016lx", random(), random());
+      BSON_APPEND_UTF8(document, "trace_id", trace);
+      BSON_APPEND_INT64(document, "seq", ++sequence);
+    }
     bson_error_t error;
     std::vector<const bson_t*> whole(documents.begin(), documents.end());
     if (mongoc_collection_insert_many(logs, whole.data(), batch, nullptr, nullptr, &error)) count += static_cast<long>(batch);
     else if (!failed.exchange(true)) std::fprintf(stderr, "%s\n", error.message);
     for (bson_t* document : documents) bson_destroy(document);
   }
+  bson_destroy(model);
   mongoc_write_concern_destroy(concern);
   mongoc_collection_destroy(logs);
   mongoc_client_pool_push(pool, client);

@@ -5,6 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
+import conda_forge
 from rabbitmq import Ports
 from system import Message, System
 from waiting import eventually
@@ -16,6 +17,8 @@ except ImportError:
 
 
 DIES_WITH_US = ("setpriv", "--pdeathsig", "KILL")
+VALKEY = conda_forge.prefix("valkey-server")
+SERVER = VALKEY / "bin/valkey-server" if VALKEY else "redis-server"
 
 
 def away(ask):
@@ -39,7 +42,7 @@ class Redis(System):
 
     @staticmethod
     def missing() -> str:
-        return "" if redis and shutil.which("redis-server") else "redis-server or python3-redis is missing: tools/deps test"
+        return "" if redis and shutil.which(SERVER) else "redis-server or python3-redis is missing: tools/deps test"
 
     def start(self) -> None:
         options = {"bind": "127.0.0.1", "port": self.port, "dir": self.folder, "appendonly": "yes", "appendfsync": "always", "save": ""} | self.options
@@ -52,7 +55,7 @@ class Redis(System):
 
     def launch(self, words: list[str]) -> None:
         with (self.folder / "server.log").open("ab") as log:
-            self.process = subprocess.Popen([*DIES_WITH_US, "redis-server", *words], stdout=log, stderr=log)
+            self.process = subprocess.Popen([*DIES_WITH_US, SERVER, *words], stdout=log, stderr=log)
         eventually(lambda: not away(self.client.ping), "redis-server answers")
 
     def kill(self) -> None:

@@ -35,13 +35,13 @@ import sys
 import tempfile
 import time
 
+import conda_forge
 from go_programs import environment as go_environment
 from go_programs import go
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised
 
 FERRETDB = "github.com/FerretDB/FerretDB@v1.24.2"
-MONGODB = "mongodb=7"
 BUILD_SECONDS = 600  # 75 from nothing, with everything to be fetched
 START_SECONDS = 60
 STOP_SECONDS = 20
@@ -56,18 +56,13 @@ def cache_folder(name):
 
 @functools.cache
 def mongod():
-    """The one on PATH, or with FLEXI_TEST_MONGOD=install one that micromamba installs once. None if neither runs here."""
-    if (found := shutil.which("mongod")) or os.environ.get("FLEXI_TEST_MONGOD") != "install" or not shutil.which("micromamba"):
+    """The selected version, the one on PATH, or conda-forge's. None if there is none that runs on this processor."""
+    if conda_forge.SELECTED == "default" and (found := shutil.which("mongod")):
         return found
-    folder = cache_folder(MONGODB.replace("=", "-"))
-    program = folder / "prefix/bin/mongod"
-    with (folder / "lock").open("w") as lock, contextlib.suppress(OSError, subprocess.SubprocessError):
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not program.exists():
-            install = ["micromamba", "create", "--yes", "--prefix", folder / "prefix", "--channel", "conda-forge", MONGODB]
-            subprocess.run(install, capture_output=True, timeout=BUILD_SECONDS, check=True)
-        subprocess.run([program, "--version"], capture_output=True, timeout=START_SECONDS, check=True)
-        return str(program)
+    if prefix := conda_forge.prefix("mongodb"):
+        program = str(prefix / "bin/mongod")
+        if conda_forge.SELECTED != "default" or subprocess.run([program, "--version"], capture_output=True, check=False).returncode == 0:
+            return program
     return None
 
 

@@ -30,6 +30,7 @@ import tempfile
 import time
 import uuid
 
+import conda_forge
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised
 
@@ -39,6 +40,8 @@ PASSWORD = "flexi-test-secret"
 
 def programs():
     """The folder of the newest version's programs; None: there is none."""
+    if prefix := conda_forge.prefix("postgresql"):
+        return prefix / "bin"
     found = [p.parent for p in pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres")]
     if not found and (on_path := shutil.which("postgres")):
         found = [pathlib.Path(on_path).parent]

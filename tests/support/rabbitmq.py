@@ -33,9 +33,13 @@ import sys
 import tempfile
 import time
 
+import conda_forge
 from supervised import Supervised
 
-SCRIPTS = pathlib.Path("/usr/lib/rabbitmq/bin")  # Debian's /usr/sbin/rabbitmq-server insists on user and folder of the service
+PREFIX = conda_forge.prefix("rabbitmq-server")
+# Debian's /usr/sbin/rabbitmq-server insists on user and folder of the service.
+SCRIPTS = PREFIX / "lib/rabbitmq/sbin" if PREFIX else pathlib.Path("/usr/lib/rabbitmq/bin")
+PATH = (f"{PREFIX}/bin:" if PREFIX else "") + os.environ.get("PATH", "/usr/bin:/bin")
 START_SECONDS = 120  # about 8 on a quiet machine
 STOP_SECONDS = 30
 CTL_PORTS = (11000, 19999)
@@ -93,7 +97,7 @@ sys.exit(outcome != "ok")
 def why_not():
     """Why there can be no server here; none: there can."""
     missing = [str(p) for p in (SCRIPTS / "rabbitmq-server", SCRIPTS / "rabbitmqctl") if not p.exists()]
-    missing += [name for name in ("erl", "epmd", "openssl") if not shutil.which(name)]
+    missing += [name for name in ("erl", "epmd", "openssl") if not shutil.which(name, path=PATH)]
     return f"not run: no RabbitMQ here ({', '.join(missing)} missing; apt-get install rabbitmq-server)" if missing else None
 
 
@@ -142,7 +146,7 @@ def own_plugins(folder):
     plugins = folder / "plugins"
     if not plugins.exists():
         plugins.mkdir(parents=True)
-        for each in (SCRIPTS.parent / "lib").glob("rabbitmq_server-*/plugins/*"):
+        for each in SCRIPTS.parent.glob("plugins/*" if PREFIX else "lib/rabbitmq_server-*/plugins/*"):
             if not each.name.startswith("rabbitmq_") or each.name.startswith("rabbitmq_prelaunch"):
                 (plugins / each.name).symlink_to(each)
     return plugins
@@ -151,7 +155,7 @@ def own_plugins(folder):
 def erlang_environment(made):
     folder = pathlib.Path(made["folder"])
     return {
-        "PATH": os.environ.get("PATH", "/usr/bin:/bin"), "LANG": "C.UTF-8", "HOME": str(folder),
+        "PATH": PATH, "LANG": "C.UTF-8", "HOME": str(folder),
         "ERL_EPMD_PORT": str(made["epmd"]), "ERL_EPMD_ADDRESS": "127.0.0.1", "ERL_CRASH_DUMP_SECONDS": "0",
         "RABBITMQ_CONF_ENV_FILE": str(folder / "no-environment"), "RABBITMQ_CONFIG_FILE": str(folder / "rabbitmq.config"),
         "RABBITMQ_ADVANCED_CONFIG_FILE": str(folder / "no-advanced.config"), "RABBITMQ_NODENAME": made["node"],
