@@ -25,7 +25,7 @@ sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints"
 MESSAGES = 1_000_000
 LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
 FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
-ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "backlog", "latency"]
+ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "backlog", "latency", "search"]
 HEAD = ["copy", "messages", "messages/s", "× peer", "× bare", "× file", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
@@ -156,6 +156,8 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
             table(HEAD, [row.cells() for row in rows])
     if "backlog" in options.rows:
         flows.measure_backlogs(binary, folder, count)
+    if "search" in options.rows:
+        flows.measure_search(binary, folder / "search", count, options.rounds)
     if "latency" in options.rows:
         flows.measure_latency([binary, *([options.baseline.resolve()] if options.baseline else [])], folder, 2 * count, options.rounds)
 

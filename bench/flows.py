@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The pipeline within a server: large backlogs, and latency while it is idle or busy."""
+"""The pipeline within a server: large backlogs, latency while it is idle or busy, and search."""
 
 import contextlib
+import copy
 import http.client
 import http.server
 import json
 import pathlib
 import shutil
 import statistics
+import subprocess
 import sys
 import threading
 import time
+import urllib.parse
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from copy_data import size_of, verify_file, write_input
@@ -141,3 +145,51 @@ def measure_latency(binaries: list[pathlib.Path], folder: pathlib.Path, count: i
     rows = [[name, *median([[value for each in result for value in each[name]] for result in results])] for name in results[0][0]]
     table(["latency in ms", "p50", "p99", "baseline p50", "baseline p99"][: len(rows[0])], rows)
     given.unlink()
+
+
+def search_seconds(server: FlowServer, query: dict[str, str], expected: int) -> float:
+    """Follows the cursor through all retained messages."""
+    start, found, cursor = time.monotonic(), 0, {"cursor": ""}
+    while True:
+        server.connection.request("GET", "/flows/messages?" + urllib.parse.urlencode(query | cursor))
+        answer = json.load(server.connection.getresponse())
+        found += len(answer["data"]["messages"])
+        if not (cursor := {"cursor": answer.get("next", "")})["cursor"]:
+            break
+    if found != expected:
+        sys.exit(f"the search {query} found {found} messages instead of {expected}")
+    return time.monotonic() - start
+
+
+def measure_search(binary: pathlib.Path, folder: pathlib.Path, count: int, rounds: int) -> None:
+    """The peer is `grep -ic` on the same messages in a file. Meanwhile, another client sends single messages through the same action."""
+    folder.mkdir()
+    given, output = folder / "in.jsonl", folder / "out.jsonl"
+    with given.open("w") as file:
+        for number in range(count):
+            file.write(json.dumps({"order": {"id": number}, "customer": f"c{number}x", "state": "paid", "note": f"{number * 7919:040x}"}) + "\n")
+    queries = {
+        "a word": ({"q": "c17x"}, 1),
+        "a JSON field": ({"field": "order.id=17"}, 1),
+        "a JSON field whose value is in every message": ({"field": "customer=paid"}, 0),
+        "a key": ({"key": "17"}, 0),
+        "a state": ({"state": "filtered"}, 0),
+    }
+    message = json.dumps({"action": "orders", "ack": "stored", "orders": {}})
+    with FlowServer(binary, folder, f'[actions.orders]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n') as server, ThreadPoolExecutor(1) as pool:
+        wait_until(lambda: size_of(output) >= size_of(given), "the messages")
+        caller = copy.copy(server)
+        caller.connection = http.client.HTTPConnection(server.url, timeout=TIMEOUT_SECONDS)
+        rows: list[list[Any]] = [["none", "", "", *caller.latency("POST", "/handle", message)]]
+        for name, (query, expected) in queries.items():
+            results = []
+            for _ in range(rounds):
+                start = time.monotonic()
+                subprocess.run(["grep", "-ic", "c17x", given], capture_output=True, check=True)
+                peer = time.monotonic() - start
+                search = pool.submit(search_seconds, server, query, expected)
+                delivery = caller.latency("POST", "/handle", message, search.done)
+                results.append([search.result(), search.result() / peer, *delivery])
+            rows.append([name, *median(results)])
+    table([f"search of {count:,} messages for", "seconds", "× grep's time", "delivery p50 ms", "p99"], rows)
+    shutil.rmtree(folder)

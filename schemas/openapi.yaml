@@ -333,7 +333,7 @@ paths:
       operationId: hook
       summary: A webhook of somebody else's, as a message of an action that has `hook`
       description: |
-        Any bytes of any type. The signature is checked first, over the raw body: GitHub's, Stripe's, Slack's or that of Standard Webhooks, as the action's `hook`
+        Any bytes of any type. The signature is checked first, over the raw body: GitHub's, Stripe's, Slack's, that of Standard Webhooks or a plain HMAC, as the action's `hook`
         says. The answer comes once the message is in the queue; delivered again, it is stored once. Other actions have no such path.
       parameters:
         - name: action
@@ -764,6 +764,8 @@ paths:
       summary: What the queue gave up on, newest first
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
+        - $ref: "#/components/parameters/LettersOf"
+        - $ref: "#/components/parameters/DeadReason"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
       responses:
@@ -794,9 +796,36 @@ paths:
       parameters:
         - $ref: "#/components/parameters/All"
         - $ref: "#/components/parameters/LettersOf"
+        - $ref: "#/components/parameters/DeadReason"
         - $ref: "#/components/parameters/DeadBefore"
       responses:
         "200": {$ref: "#/components/responses/Swept"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /dlq/groups:
+    get:
+      tags: [administration]
+      operationId: listDeadLetterGroups
+      summary: Count the dead letters by destination and reason, largest group first
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      parameters:
+        - $ref: "#/components/parameters/LettersOf"
+      responses:
+        "200":
+          description: At most 200 groups. `message` is `ok` if all dead letters were counted
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {type: array, items: {$ref: "#/components/schemas/DeadLetterGroup"}}
+                additionalProperties: false
         "400": {$ref: "#/components/responses/InvalidArgument"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/PermissionDenied"}
@@ -814,6 +843,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/All"
         - $ref: "#/components/parameters/LettersOf"
+        - $ref: "#/components/parameters/DeadReason"
         - $ref: "#/components/parameters/DeadBefore"
       responses:
         "200": {$ref: "#/components/responses/Swept"}
@@ -1135,6 +1165,315 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /sources/reset:
+    post:
+      tags: [administration]
+      operationId: resetSource
+      summary: Forget a source's position, so that it is read again from its start
+      description: |
+        Only for a source whose position FlexiConnect stores. A consumer group's position is reset with its server's tools.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string}
+                new_ids: {type: boolean, default: false, description: "Give the messages new ids, so that no destination skips them"}
+              additionalProperties: false
+            example: {label: orders@shop}
+      responses:
+        "200": {$ref: "#/components/responses/Administered"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows:
+    get:
+      tags: [administration]
+      operationId: listFlows
+      summary: List each action with its sources and destinations
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      responses:
+        "200":
+          description: The actions that have destinations, by name
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {type: array, items: {$ref: "#/components/schemas/Flow"}}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/history:
+    get:
+      tags: [administration]
+      operationId: getFlowHistory
+      summary: Get the counts of each recent minute
+      description: |
+        Kept in memory since the start of the process.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      parameters:
+        - {name: action, in: query, description: Only this action, schema: {type: string}}
+      responses:
+        "200":
+          description: Oldest first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {type: array, items: {$ref: "#/components/schemas/FlowMinute"}}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/messages:
+    get:
+      tags: [administration]
+      operationId: searchMessages
+      summary: Search waiting and retained messages, newest first
+      description: |
+        A search ends after a limited time, so a page may be short or empty and still have a `next`.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      parameters:
+        - {name: action, in: query, description: "Only this action", schema: {type: string}}
+        - {name: destination, in: query, description: "The label of one destination; `state` then refers to it", schema: {type: string}}
+        - {name: q, in: query, description: "Words that all occur in the payload, key or headers; the case of ASCII letters is ignored", schema: {type: string}}
+        - {name: key, in: query, description: "The exact message key", schema: {type: string}}
+        - {name: id, in: query, description: "The exact message id", schema: {type: string}}
+        - {name: field, in: query, description: "`PATH=VALUE`: a field of a JSON payload, such as `customer.id=17`", schema: {type: string}}
+        - {name: since, in: query, description: "Accepted at or after this time: RFC 3339, a date, `2h` (ago), `today` or `yesterday`", schema: {type: string}}
+        - {name: until, in: query, description: "Accepted before this time", schema: {type: string}}
+        - {name: state, in: query, description: In this state at any destination, schema: {$ref: "#/components/schemas/MessageState"}}
+        - {name: after, in: query, description: "`tail` of an earlier answer: returns the messages accepted since, oldest first", schema: {type: string}}
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Cursor"
+      responses:
+        "200":
+          description: One page
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data:
+                    type: object
+                    required: [messages, tail]
+                    properties:
+                      messages: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/FlowMessage"}}
+                      tail: {type: string}
+                    additionalProperties: false
+                  next: {$ref: "#/components/schemas/NextCursor"}
+                additionalProperties: false
+        "409": {$ref: "#/components/responses/Conflict"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/DeadlineExceeded"}
+
+  /flows/messages/{id}:
+    get:
+      tags: [administration]
+      operationId: getMessage
+      summary: Get one message, with a timeline for each destination
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: action, in: query, description: Required if several actions have this id, schema: {type: string}}
+      responses:
+        "200":
+          description: The message. After retention has deleted it, only its id, action and destinations remain
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data: {$ref: "#/components/schemas/FlowMessage"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/pause:
+    post:
+      tags: [administration]
+      operationId: pauseFlow
+      summary: "Pause a source, a destination, or all destinations of an action; kept across restarts"
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string, description: A label or an action}
+              additionalProperties: false
+            example: {label: orders@erp}
+      responses:
+        "200": {$ref: "#/components/responses/FlowControlled"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/resume:
+    post:
+      tags: [administration]
+      operationId: resumeFlow
+      summary: "Resume what was paused"
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string, description: A label or an action}
+              additionalProperties: false
+            example: {label: orders@erp}
+      responses:
+        "200": {$ref: "#/components/responses/FlowControlled"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/retry:
+    post:
+      tags: [administration]
+      operationId: retryFlow
+      summary: "Retry a destination's waiting messages now, also within a `Retry-After`"
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [label]
+              properties:
+                label: {type: string, description: A label or an action}
+              additionalProperties: false
+            example: {label: orders@erp}
+      responses:
+        "200": {$ref: "#/components/responses/FlowControlled"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /flows/replay:
+    post:
+      tags: [administration]
+      operationId: replayMessages
+      summary: Count retained messages, or send them again to one destination of their action
+      description: |
+        Without `confirm` it only counts. While the answer has a `next`, call again with it as `cursor`. To replay exactly what was counted,
+        begin with the count's `start` as `cursor`. Messages that are still waiting for this destination are left out.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [to]
+              properties:
+                to: {type: string, description: The label of the destination}
+                action: {type: string}
+                destination: {type: string}
+                q: {type: string}
+                key: {type: string}
+                id: {type: string}
+                field: {type: string}
+                since: {type: string}
+                until: {type: string}
+                state: {$ref: "#/components/schemas/MessageState"}
+                new_ids: {type: boolean, default: false}
+                confirm: {type: boolean, default: false}
+                cursor: {type: string}
+              additionalProperties: false
+            example: {to: orders@warehouse, since: yesterday, until: today}
+      responses:
+        "200":
+          description: The result of this call
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {const: false}
+                  message: {type: string}
+                  data:
+                    type: object
+                    required: [messages, ids, replayed, start, full]
+                    properties:
+                      messages: {type: integer, minimum: 0}
+                      ids: {enum: [kept, new]}
+                      replayed: {type: boolean, description: "False: only counted"}
+                      start: {type: string}
+                      full: {type: boolean, description: The action's quota is full; continue with `next` later}
+                    additionalProperties: false
+                  next: {$ref: "#/components/schemas/NextCursor"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/DeadlineExceeded"}
+
   /lab/runs:
     post:
       tags: [administration]
@@ -1399,6 +1738,7 @@ components:
       schema: {type: string, maxLength: 64}
     All: {name: all, in: query, required: true, description: Says that all are meant, schema: {const: true}, example: true}
     LettersOf: {name: action, in: query, description: Letters of this action only, schema: {type: string}, example: log}
+    DeadReason: {name: reason, in: query, description: "Only the letters of one group: its `reason` in `GET /dlq/groups`", schema: {type: string}}
     DeadBefore:
       name: before
       in: query
@@ -1514,6 +1854,18 @@ components:
                 additionalProperties: false
             additionalProperties: false
           example: {error: false, message: replayed, data: {letters: 12, more: false, before: "2026-11-24T09:30:00.123456Z"}}
+    FlowControlled:
+      description: The labels that were affected
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error, message, data]
+            properties:
+              error: {const: false}
+              message: {type: string}
+              data: {type: array, items: {type: string}}
+            additionalProperties: false
     Administered:
       description: Done
       content:
@@ -2114,8 +2466,12 @@ components:
           label: {type: string, example: orders@shop}
           taken: {type: integer, minimum: 0, description: "Messages since the start, including duplicates"}
           duplicates: {type: integer, minimum: 0}
-          state: {type: string, enum: [read, failing, ended, waiting]}
-          because: {type: string, description: Why it is failing or waiting}
+          state: {type: string, enum: [read, failing, ended, waiting, paused]}
+          because: {type: string, description: "Why it is failing, waiting or paused"}
+          position: {type: string, description: "Where it continues, if FlexiConnect stores that"}
+          lag: {type: integer, minimum: 0, description: "Unread messages, if its server tells"}
+          lag_bytes: {type: integer, minimum: 0, description: Unread bytes of files}
+          per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
           last_loss: {type: string, description: The latest report of messages that were removed before they were read}
           last_loss_at: {type: string, format: date-time}
         additionalProperties: false
@@ -2133,9 +2489,98 @@ components:
           pending: {type: integer, minimum: 0, description: "Undelivered messages in the journal. Those in RabbitMQ are counted in `queue.queues`"}
           delayed: {type: integer, minimum: 0, description: Messages in the journal that are not due yet}
           dead_letters: {type: integer, minimum: 0, description: In the journal}
-          state: {type: string, enum: [ok, failing, parked]}
-          because: {type: string, description: Why it is failing or parked}
+          state: {type: string, enum: [ok, failing, parked, paused]}
+          because: {type: string, description: "Why it is failing, parked or paused"}
+          last_error: {type: string}
+          last_error_at: {type: string, format: date-time}
+          held_until: {type: string, format: date-time, description: The end of the receiver's `Retry-After`}
+          per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
+          oldest_seconds: {type: integer, minimum: 0, description: The age of the oldest pending message. Only in `GET /flows`}
         additionalProperties: false
+    Flow:
+      type: object
+      required: [action, full, sources, destinations]
+      properties:
+        action: {type: string}
+        full: {type: boolean, description: Its quota is full}
+        sources: {$ref: "#/components/schemas/Sources"}
+        destinations: {$ref: "#/components/schemas/Destinations"}
+      additionalProperties: false
+    FlowMinute:
+      type: object
+      required: [at, accepted, delivered, dead_lettered, backlog]
+      properties:
+        at: {type: string, format: date-time}
+        accepted: {type: integer, minimum: 0}
+        delivered: {type: integer, minimum: 0, description: Summed over the destinations}
+        dead_lettered: {type: integer, minimum: 0}
+        backlog: {type: integer, minimum: 0, description: The peak of each action's longest backlog}
+      additionalProperties: false
+    MessageState:
+      enum: [waiting, delayed, delivered, filtered, dead, discarded, expired, requeued]
+    FlowMessage:
+      type: object
+      description: "`type`, `headers`, `file`, `line` and the timelines are only in `GET /flows/messages/{id}`"
+      required: [id, action, destinations]
+      properties:
+        id: {type: string}
+        action: {type: string}
+        at: {type: string, format: date-time}
+        origin: {type: string, description: "A source, `hook` or `caller`"}
+        bytes: {type: integer, minimum: 0}
+        payload: {type: string}
+        payload_base64: {type: string, description: "The exact bytes, if they are not UTF-8"}
+        truncated: {const: true, description: A search shows only the start of a long payload}
+        replayed: {const: true, description: It is a copy made by a replay}
+        key: {type: string}
+        key_base64: {type: string}
+        type: {type: string}
+        headers:
+          type: array
+          items:
+            type: object
+            required: [name, value]
+            properties: {name: {type: string}, value: {type: string}, value_base64: {type: string}}
+            additionalProperties: false
+        file: {type: string}
+        line: {type: integer, minimum: 1}
+        destinations:
+          type: array
+          items:
+            type: object
+            required: [label, state]
+            properties:
+              label: {type: string}
+              state: {$ref: "#/components/schemas/MessageState"}
+              attempts: {type: integer, minimum: 0}
+              reason: {type: string}
+              timeline: {type: array, items: {$ref: "#/components/schemas/MessageEvent"}}
+            additionalProperties: false
+      additionalProperties: false
+    MessageEvent:
+      type: object
+      required: [event, at]
+      properties:
+        event: {type: string, description: "`accepted`, `failed`, `due`, or the final state"}
+        at: {type: string, format: date-time}
+        attempt: {type: integer, minimum: 1}
+        error: {type: string}
+        duration_ms: {type: number, minimum: 0}
+        status: {type: integer, description: The receiver's HTTP status}
+        response: {type: string, description: The first 1024 bytes of the response body}
+      additionalProperties: false
+    DeadLetterGroup:
+      type: object
+      required: [action, reason, count, first_at, last_at, last_id, last_reason]
+      properties:
+        action: {type: string, description: The action or the destination's label}
+        reason: {type: string, description: What the reasons of its letters have in common}
+        count: {type: integer, minimum: 1}
+        first_at: {type: string, format: date-time}
+        last_at: {type: string, format: date-time}
+        last_id: {type: string}
+        last_reason: {type: string}
+      additionalProperties: false
     SystemServiceRow:
       oneOf:
         - type: object

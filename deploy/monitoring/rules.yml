@@ -52,6 +52,30 @@ groups:
           summary: "{{ $value }} mails were sent and could not be noted: they may be sent twice"
           action: "PostgreSQL can't be written by the mail service"
 
+  - name: flexiconnect-flows
+    rules:
+      - alert: DestinationFails
+        expr: max by (action, destination) (flexi_destination_failing) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "messages of {{ $labels.action }} cannot be delivered to {{ $labels.destination }}"
+          action: "flexiconnect top shows the last error"
+      - alert: DestinationLags
+        expr: max by (action, destination) (flexi_destination_oldest_seconds) > 900
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a message of {{ $labels.action }} has waited {{ $value | humanizeDuration }} for {{ $labels.destination }}"
+          action: "flexiconnect top shows whether it is paused, failing or slow"
+      - alert: SourceFails
+        expr: max by (action, source) (flexi_source_failing) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "messages of {{ $labels.action }} cannot be read from {{ $labels.source }}"
+          action: "flexiconnect top shows the error"
+
   - name: flexiconnect-spool
     rules:
       - alert: SpoolFills

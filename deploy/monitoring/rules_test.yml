@@ -88,6 +88,22 @@ tests:
       # The mail service's one process is down, the others are absent.
       - {expr: 'count(ALERTS{alertstate="firing", alertname="ServiceAbsent"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 5}]}
 
+  - name: a source and a destination fail, and another destination fails briefly
+    interval: 15s
+    input_series:
+      - {series: 'flexi_destination_failing{action="orders", destination="erp"}', values: 1x80}
+      - {series: 'flexi_destination_oldest_seconds{action="orders", destination="erp"}', values: 0+15x80}
+      - {series: 'flexi_destination_failing{action="orders", destination="crm"}', values: 0x65 1x15}
+      - {series: 'flexi_destination_oldest_seconds{action="orders", destination="crm"}', values: 0x65 0+15x15}
+      - {series: 'flexi_source_failing{action="orders", source="shop"}', values: 1x80}
+    promql_expr_test:
+      - expr: 'count by (alertname, destination) (ALERTS{alertstate="firing", alertname!="ServiceAbsent"})'
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="DestinationFails", destination="erp"}', value: 1}
+          - {labels: '{alertname="DestinationLags", destination="erp"}', value: 1}
+          - {labels: '{alertname="SourceFails"}', value: 1}
+
   - name: requests are slow and fail
     interval: 15s
     input_series:

@@ -24,6 +24,8 @@ struct Connector {
   /// Where a source's position is kept, which decides whether `copy --restart` can reset it.
   enum class Position { checkpoint, reader_group, none };
   Position position = Position::none;
+  /// A checkpoint for people: "orders.csv: line 17". Null: the server keeps the position.
+  std::string (*describe_checkpoint)(const std::string& checkpoint) = nullptr;
   bool can_peek = false;  ///< its source honours Endpoint::peek, or changes nothing anyway
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.

@@ -28,6 +28,7 @@ enum EntryFlag : unsigned {
   has_file = 2048,
   has_defect = 4096,
   value_is_csv_row = 8192,
+  entry_is_copy = 16'384,
 };
 
 constexpr auto kDigitPairs = [] {
@@ -78,6 +79,7 @@ void Entry::encode(std::string& out) const {
   if (!location.file.empty()) flags |= has_file;
   if (!defect.empty()) flags |= has_defect;
   if (is_csv_row) flags |= value_is_csv_row;
+  if (is_copy) flags |= entry_is_copy;
 
   append_varint(out, flags);
   if (flags & has_text_id) append_sized(out, text_id);
@@ -102,6 +104,7 @@ Entry Entry::decode(ByteReader& reader) {
   entry.id_from_caller = flags & caller_chose_id;
   entry.is_payload = flags & value_is_payload;
   entry.is_csv_row = flags & value_is_csv_row;
+  entry.is_copy = flags & entry_is_copy;
   if (flags & has_text_id) entry.text_id = reader.sized();
   else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty()) std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
   if (flags & has_value) entry.record.value = reader.sized();

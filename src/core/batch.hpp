@@ -43,7 +43,8 @@ struct Entry {
   std::string_view text_id{};  ///< empty: position_id is its id
   PositionId position_id{};
   bool id_from_caller = false;
-  std::string_view key_scope{};  ///< the action in which the caller's key is unique; empty: that of its flow
+  std::string_view key_scope{};  ///< the action in which the caller's key is unique; empty: it was accepted before the journal, in this flow
+  bool is_copy = false;     ///< a replay appended it, and its flow has had it before
   bool is_payload = false;  ///< the value is a caller's JSON as it was sent, possibly a `$message` envelope
 
   Location location{};

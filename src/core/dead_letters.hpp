@@ -41,11 +41,19 @@ inline Error ambiguous_dead_letter(const std::set<std::string>& actions) {
   return conflict("dead letters of several actions have this id: say which with action, one of " + list);
 }
 
+/// A reason without its file and line, and without the values and numbers that differ from message to message. Letters are grouped by it.
+std::string cause_of(std::string_view reason);
+
+/// Selects dead letters. An empty field selects all.
+/// @param action a label, or a plain name for all of that action's destinations @param reason one with the same cause_of()
+bool is_selected(std::string_view action, std::string_view reason, std::string_view letter_action, std::string_view letter_reason);
+
 /// Which letters are replayed, or discarded, together.
 struct DeadLetterSweep {
   enum class Fate { replay, discard } fate = Fate::replay;
   std::string action{};  ///< empty: of every action
   Timestamp before{};    ///< dead since then or longer: what dies again after its replay is left alone
+  std::string reason{};  ///< as in is_selected()
 };
 
 struct DeadLettersSwept {

@@ -50,6 +50,7 @@ struct Error {
   /// With Sent::maybe: the peer takes no message id, so the same again would be another message to it. Whatever its action allows, it is
   /// neither repeated nor sent another way; only a queue, which is at least once, tries again.
   bool unrepeatable = false;
+  int status = 0;     ///< the HTTP status that a webhook answered; `detail` is then the start of its body. 0: there was none
   std::string way{};  ///< the last way that was tried, as Reply::way; empty: none was. Set by the broker
 };
 

@@ -4,6 +4,7 @@
 // The durable state of all flows. A journal stores rows and applies transactions; src/pipeline makes every decision.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -52,6 +53,7 @@ struct CursorRow {
   std::string progress{};  ///< see progress.hpp
   Offset end = 0;          ///< of the last batch that is addressed to it
   CursorCounts counts{};
+  std::string paused{};  ///< PauseRow::reason; set by Flow, not by the journal
 };
 
 struct SourceRow {
@@ -121,6 +123,24 @@ struct SeenRow {
   std::vector<PositionId> ids{};
 };
 
+/// Stops a cursor or a source until an operator resumes it.
+struct PauseRow {
+  RowId endpoint = 0;
+  std::string reason{};  ///< empty: the pause is deleted
+};
+
+/// One failed attempt. Of each record and cursor, the first kFirstKept and the last kLastKept are kept.
+struct AttemptRow {
+  static constexpr std::int64_t kFirstKept = 5, kLastKept = 15;
+  RowId flow = 0, cursor = 0;
+  std::string id{};
+  std::int64_t number = 0;  ///< from 1; a replay starts again
+  Timestamp at{};
+  std::chrono::microseconds duration{};
+  int status = 0;  ///< of a webhook's answer
+  std::string reason{}, body{};
+};
+
 /// Changes that are committed together or not at all.
 struct Transaction {
   struct CursorChange {
@@ -146,6 +166,9 @@ struct Transaction {
   std::vector<DeliveryRow> deliveries{};
   std::vector<SeenRow> seen{};   ///< one without ids deletes that serial
   std::vector<Range> trimmed{};  ///< the batches in them are deleted
+  std::vector<PauseRow> pauses{};
+  std::vector<AttemptRow> attempts{};
+  std::vector<std::pair<RowId, Timestamp>> expired_attempts{};  ///< a flow's attempts before that time are deleted
 
   /// The change of this cursor, which is added if there is none.
   CursorChange& change(RowId cursor) {
@@ -163,11 +186,21 @@ class Journal {
     std::vector<FlowRow> flows{};
     std::vector<CursorRow> cursors{};
     std::vector<SourceRow> sources{};
+    std::vector<PauseRow> pauses{};
   };
+  /// The batches that overlap [first, end) and were appended in [since, until).
+  struct Scan {
+    RowId flow = 0;
+    Offset first = 0, end = 0;
+    Timestamp since{}, until = Timestamp::max();
+    bool newest_first = false;
+  };
+  using Visitor = std::function<Result<bool>(const BatchRow&)>;  ///< @return whether to continue
   struct HeldQuery {
     HeldRow::State state = HeldRow::State::dead;
     RowId cursor = 0;  ///< 0: of all
     std::pair<Timestamp, RowId> before{Timestamp::max(), 0};  ///< an exclusive upper bound of (at, serial)
+    std::pair<Timestamp, RowId> after{};                      ///< likewise, a lower bound
     bool newest_first = false;
     std::size_t limit = 1;  ///< fewer are returned if they are large, but at least one
   };
@@ -187,6 +220,10 @@ class Journal {
   virtual Result<std::optional<BatchRow>> read(RowId flow, Offset offset) = 0;
   /// Batches from there on, without their records.
   virtual Result<std::vector<BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) = 0;
+  /// The visitor may read the journal, but must not commit.
+  virtual Result<void> scan(const Scan& range, const Visitor& visit) = 0;
+  /// In ascending order of time.
+  virtual Result<std::vector<AttemptRow>> find_attempts(std::string_view id) = 0;
   virtual Result<std::vector<SpanRow>> find_spans(std::uint64_t position) = 0;
   /// In ascending order of offset for each id. @param flow 0: of all
   virtual Result<std::vector<KeyRow>> find_keys(RowId flow, std::span<const std::string_view> ids) = 0;

@@ -29,6 +29,7 @@ struct Request {
   bool id_from_caller = false;  ///< an Idempotency-Key was given: the same id with another payload is a conflict
   Timestamp accepted_at{};    ///< when the broker took it; becomes created_at
   Timestamp deliver_at{};     ///< its service gets it no earlier; none: at once
+  std::string id_scope{};     ///< for a webhook: the action within which the caller's id is unique; empty: the id is sent as it is
 };
 
 }  // namespace flexi::core

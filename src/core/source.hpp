@@ -73,6 +73,8 @@ class Intake {
   virtual bool is_draining() const { return false; }
   /// How much of a finite input has been read, in any unit.
   virtual void report_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
+  /// How many records the server has that are not read yet, if it can tell without being asked.
+  virtual void report_lag(std::uint64_t /*records*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
   virtual void report_notice(std::string_view /*text*/) {}
 };

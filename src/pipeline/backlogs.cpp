@@ -29,7 +29,9 @@ struct Pipeline::Impl::Evacuation {
       item.outcome = outcome;
       item.edit_failures().reason = reason;
       if (outcome != Outcome::moved) continue;
-      FLEXI_TRY(appender.add_again(scoped(item.entry()), to.id));
+      auto entry = scoped(item.entry());
+      entry.is_copy = to.flow == from.id();
+      FLEXI_TRY(appender.add_again(entry, to.id));
       transaction.change(to.id).added.accepted += 1;
     }
     window.progress().crash = {};

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kSweepStep = 1024;
 
-bool is_of_action(std::string_view label, std::string_view action) { return action.empty() || action == label || action == label.substr(0, label.find('@')); }
+bool is_of_action(std::string_view label, std::string_view action) { return core::is_selected(action, {}, label, {}); }
 
 /// "<time>.<serial>" of the previous page's last letter.
 Result<std::pair<core::Timestamp, core::RowId>> parse_page_cursor(std::string_view text) {
@@ -45,6 +45,7 @@ Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate
       continue;
     }
     auto entry = core::Entry::decode(row.entry);
+    entry.is_copy |= row.attempts > 0;  // without any, it was set aside before it was appended
     std::optional<std::uint64_t> digest;
     if (payload) entry.record = {.value = *payload}, entry.defect = {}, entry.is_payload = true, digest = payload_digest(core::Json{*payload, true});
     FLEXI_TRY(appender.add_again(entry, row.cursor, digest));
@@ -127,10 +128,13 @@ Result<core::DeadLettersSwept> Pipeline::sweep(const core::DeadLetterSweep& what
   std::lock_guard lock(impl_->administration);
   core::DeadLettersSwept swept;
   for (const auto& cursor : impl_->all_cursors()) {
+    core::Journal::HeldQuery query{.cursor = cursor.id, .before = {what.before, std::numeric_limits<core::RowId>::max()}, .limit = kSweepStep};
     while (is_of_action(cursor.identity.label, what.action)) {
-      FLEXI_TRY(const auto rows, impl_->environment.journal
-                                     .list_held({.cursor = cursor.id, .before = {what.before, std::numeric_limits<core::RowId>::max()}, .limit = kSweepStep}));
+      FLEXI_TRY(auto rows, impl_->environment.journal.list_held(query));
       if (rows.empty()) break;
+      query.after = {rows.back().at, rows.back().serial};
+      std::erase_if(rows, [&what](auto& row) { return !core::is_selected({}, what.reason, {}, row.reason); });
+      if (rows.empty()) continue;
       if (swept.letters > 0 && budget.expired()) return swept.more = true, swept;
       FLEXI_TRY(end_letters(impl_->flow(cursor.flow), rows, what.fate));
       swept.letters += rows.size();

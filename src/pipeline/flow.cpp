@@ -39,6 +39,11 @@ core::Offset Flow::cursor_end(core::RowId cursor) const {
   return cursors_.at(cursor).row.end;
 }
 
+bool Flow::is_paused(core::RowId cursor) const {
+  std::lock_guard lock(mutex_);
+  return !cursors_.at(cursor).row.paused.empty();
+}
+
 Targets Flow::active_cursors() const {
   std::lock_guard lock(mutex_);
   Targets active;
@@ -87,6 +92,12 @@ void Flow::apply(const core::Transaction& transaction) {
       auto& known = cursors_.try_emplace(row.id, Cursor{row}).first->second.row;
       known.identity = row.identity;
       known.parked = row.parked;
+    }
+    for (auto& pause : transaction.pauses) {
+      const auto found = cursors_.find(pause.endpoint);
+      if (found == cursors_.end()) continue;
+      found->second.row.paused = pause.reason;
+      if (found->second.task) with_work.push_back(found->second.task);
     }
     for (auto& batch : transaction.batches) {
       if (batch.flow != id_) continue;

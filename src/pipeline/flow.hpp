@@ -36,6 +36,7 @@ class Flow {
   std::vector<core::CursorRow> cursors() const;
   core::CursorRow cursor(core::RowId cursor) const;
   core::Offset cursor_end(core::RowId cursor) const;
+  bool is_paused(core::RowId cursor) const;
   /// The cursors that are not parked.
   Targets active_cursors() const;
   /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.

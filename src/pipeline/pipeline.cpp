@@ -17,6 +17,12 @@ namespace {
 
 constexpr Retention kRetentionOfRemovedActions{std::chrono::days(7), 1 << 30};
 
+SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason) {
+  SourceStatus status{action, spec.identity.display, spec.identity.label, SourceStatus::State::paused, reason};
+  if (spec.describe_position) status.position = spec.describe_position(row.checkpoint, row.reader);
+  return status;
+}
+
 }  // namespace
 
 Flow& Pipeline::Impl::flow(core::RowId id) const {
@@ -88,7 +94,7 @@ void Pipeline::Impl::configure_writers(const Reconciliation& plan) {
 void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
   std::unique_lock lock(mutex);
   configured.clear();
-  waiting_sources.clear();
+  waiting_sources.clear(), paused_sources.clear(), sources.clear();
   std::set<core::RowId> active;
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const auto& spec = specs[i];
@@ -101,9 +107,11 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
       sender->set_destination(spec.destinations[j]);
     }
     for (std::size_t j = 0; j < spec.sources.size(); ++j) {
-      const auto& [row, waiting] = action.sources[j];
+      const auto& [row, waiting, paused] = action.sources[j];
       const auto& source = spec.sources[j];
+      if (waiting.empty()) sources.push_back({row.id, spec.action, source});
       if (!waiting.empty()) waiting_sources.push_back({spec.action, source.identity.display, source.identity.label, SourceStatus::State::waiting, waiting});
+      else if (!paused.empty()) paused_sources.push_back(paused_status(spec.action, source, row, paused));
       else if (!readers.contains(row.id)) readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through);
     }
   }
@@ -126,7 +134,7 @@ Result<std::unique_ptr<Pipeline>> Pipeline::open(Environment environment) {
   FLEXI_TRY(auto stored, environment.journal.load());
   auto impl = std::make_unique<Impl>(environment);
   impl->epoch = std::move(stored.epoch);
-  impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors)});
+  impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors), .pauses = std::move(stored.pauses)});
   return std::unique_ptr<Pipeline>(new Pipeline(std::move(impl)));
 }
 
@@ -181,22 +189,25 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   if (context.expired()) return done(runtime::cancelled_error(core::Sent::no));
   if (request.id.empty()) request.id = core::MessageId::generate();
 
+  const auto digest = payload_digest(*payload);
+  std::shared_lock lock(impl_->mutex);
+  const auto running = impl_->configured.find(request.action);
+  if (running == impl_->configured.end()) return done(core::unavailable("nothing takes messages of " + request.action + " any more"));
+  const auto scope = request.id_from_caller ? running->second->flow.row().first_action : "";
   const auto now = impl_->environment.scheduler.now();
   const auto traceparent = context.trace.to_traceparent();
   const core::Entry entry{
       .record = {.value = payload->text},
       .text_id = request.id.str(),
       .id_from_caller = request.id_from_caller,
+      .key_scope = scope,
       .is_payload = true,
       .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
       .expires_at = request.ack == core::Ack::stored ? now + std::min(context.remaining(), impl_->environment.limits.max_wait) : core::Timestamp{},
       .traceparent = traceparent,
       .caller = context.caller,
       .hops = context.hops};
-  CallerMessage message{entry.encode(), payload_digest(*payload), request.deliver_at, done};
-  std::shared_lock lock(impl_->mutex);
-  const auto running = impl_->configured.find(request.action);
-  if (running == impl_->configured.end()) return done(core::unavailable("nothing takes messages of " + request.action + " any more"));
+  CallerMessage message{entry.encode(), digest, request.deliver_at, done};
   if (const auto queued = running->second->writer.publish(std::move(message)); !queued) done(queued.error());
 }
 
@@ -206,11 +217,13 @@ Status Pipeline::status() const {
   // Sources first: if one has ended, the counts below include all of its records.
   for (const auto& [id, reader] : impl_->readers) status.sources.push_back(reader->status());
   status.sources.insert(status.sources.end(), impl_->waiting_sources.begin(), impl_->waiting_sources.end());
+  status.sources.insert(status.sources.end(), impl_->paused_sources.begin(), impl_->paused_sources.end());
   for (const auto& [id, running] : impl_->flows) {
     const auto action = running->flow.row().action;
     for (const auto& cursor : running->flow.cursors()) {
       auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display, cursor.identity.label, cursor.parked});
       destination.counts = cursor.counts;
+      destination.paused = cursor.paused;
       if (const auto sender = impl_->senders.find(cursor.id); sender != impl_->senders.end()) sender->second->describe(destination);
     }
   }
@@ -239,8 +252,8 @@ core::Account Pipeline::account() const {
   return account;
 }
 
-Result<std::vector<core::Receipt>> Pipeline::find_receipts(const core::MessageId& id) {
-  auto& journal = impl_->environment.journal;
+Result<std::vector<MessageDetails>> Pipeline::Impl::find_messages(const core::MessageId& id, Detail detail) const {
+  auto& journal = environment.journal;
   const std::string_view text = id.str();
   FLEXI_TRY(const auto held, journal.find_held(text));
   FLEXI_TRY(const auto keys, journal.find_keys(0, {&text, 1}));
@@ -248,16 +261,26 @@ Result<std::vector<core::Receipt>> Pipeline::find_receipts(const core::MessageId
   if (const auto position_id = core::PositionId::parse(text)) {
     FLEXI_TRY(spans, journal.find_spans(position_id->position));
   }
-  std::set<core::RowId> flows;
-  for (const auto& row : held) flows.insert(row.flow);
-  for (const auto& row : keys) flows.insert(row.flow);
-  for (const auto& row : spans) flows.insert(row.flow);
+  std::set<core::RowId> candidates;
+  for (const auto& row : held) candidates.insert(row.flow);
+  for (const auto& row : keys) candidates.insert(row.flow);
+  for (const auto& row : spans) candidates.insert(row.flow);
 
-  std::vector<core::Receipt> all;
-  for (const auto flow : flows) {
-    FLEXI_TRY(const auto receipts, find_flow_receipts(impl_->flow(flow), id, spans));
-    all.insert(all.end(), receipts.begin(), receipts.end());
+  std::vector<MessageDetails> all;
+  for (const auto candidate : candidates) {
+    FLEXI_TRY(auto message, find_flow_message(flow(candidate), id, spans, detail));
+    if (!message.destinations.empty()) all.push_back(std::move(message));
   }
+  return all;
+}
+
+Result<std::vector<MessageDetails>> Pipeline::find_messages(const core::MessageId& id) { return impl_->find_messages(id, Detail::all); }
+
+Result<std::vector<core::Receipt>> Pipeline::find_receipts(const core::MessageId& id) {
+  FLEXI_TRY(auto messages, impl_->find_messages(id, Detail::receipts));
+  std::vector<core::Receipt> all;
+  for (auto& message : messages)
+    for (auto& destination : message.destinations) all.push_back(std::move(destination.receipt));
   return all;
 }
 

@@ -13,6 +13,7 @@
 #include "core/ledger.hpp"
 #include "core/receipt.hpp"
 #include "pipeline/environment.hpp"
+#include "pipeline/messages.hpp"
 #include "pipeline/spec.hpp"
 #include "pipeline/status.hpp"
 
@@ -42,6 +43,21 @@ class Pipeline {
   core::Account account() const;
   /// One for each destination of each message with this id.
   core::Result<std::vector<core::Receipt>> find_receipts(const core::MessageId& id);
+  /// One for each action that has a message with this id.
+  core::Result<std::vector<MessageDetails>> find_messages(const core::MessageId& id);
+
+  /// Reads for at most a second, so a page may be short or empty although it has a `next`. Does not delay deliveries.
+  core::Result<SearchPage> search(const MessageQuery& query, const SearchRange& range);
+  /// Counts, or appends again for one destination, the retained messages of its action that match. Works for at most a few seconds.
+  core::Result<ReplayProgress> replay_messages(MessageQuery query, const ReplayOrder& order);
+
+  // `name` is a label, or an action for all of its destinations. These return the labels that they concern, or not_found.
+  /// A pause survives restarts. Resuming an action also resumes its sources.
+  core::Result<std::vector<std::string>> set_paused(const std::string& name, bool paused);
+  /// Ends the back-off and any Retry-After.
+  core::Result<std::vector<std::string>> retry_now(const std::string& name);
+  /// Makes a source read from its beginning.
+  core::Result<void> reset_source(const std::string& label, bool new_ids);
 
   // As in core::DeadLetters. An action is a destination's label, or a plain name for all of that action's destinations.
   core::Result<core::DeadLetterPage> list_dead_letters(unsigned limit, const std::string& cursor);

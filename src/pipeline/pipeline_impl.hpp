@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state behind Pipeline, shared by pipeline.cpp, dead_letters.cpp and backlogs.cpp.
+// The state behind Pipeline, shared by the files that implement it.
 
 #include <map>
 #include <memory>
@@ -9,6 +9,7 @@
 #include <shared_mutex>
 
 #include "pipeline/pipeline.hpp"
+#include "pipeline/receipts.hpp"
 #include "pipeline/reconcile.hpp"
 #include "pipeline/sender.hpp"
 #include "pipeline/source_reader.hpp"
@@ -37,7 +38,13 @@ struct Pipeline::Impl {
   void remove_sender(core::RowId cursor);
   struct Evacuation;
   core::Result<Moved> evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how, const core::CallContext& context);
+  /// Stops these sources, commits what `change` then makes, and starts those that may run.
+  core::Result<void> change_sources(const std::vector<core::RowId>& ids, const std::function<core::Result<core::Transaction>()>& change);
+  /// The configured destinations with this label or of this action. @return conflict if RabbitMQ holds their backlog
+  core::Result<std::vector<core::CursorRow>> destinations_named(const std::string& name) const;
+  core::Error unknown_endpoint(const std::string& name) const;
 
+  core::Result<std::vector<MessageDetails>> find_messages(const core::MessageId& id, Detail detail) const;
   core::Result<core::HeldRow> find_dead_letter(const core::DeadLetterKey& key) const;
   core::Result<core::DeadLetter> letter_of(const core::HeldRow& row) const;
 
@@ -54,7 +61,13 @@ struct Pipeline::Impl {
   std::map<std::string, RunningFlow*, std::less<>> configured;
   std::map<core::RowId, std::unique_ptr<Sender>> senders;
   std::map<core::RowId, std::unique_ptr<SourceReader>> readers;
-  std::vector<SourceStatus> waiting_sources;
+  struct ConfiguredSource {
+    core::RowId id;
+    std::string action;
+    SourceSpec spec;
+  };
+  std::vector<ConfiguredSource> sources;  ///< running or paused
+  std::vector<SourceStatus> waiting_sources, paused_sources;
 };
 
 }  // namespace flexi::pipeline

@@ -30,4 +30,13 @@ OutcomeRuns::Run OutcomeRuns::at(std::string_view encoded, std::uint64_t index) 
   return {};
 }
 
+std::vector<Outcome> OutcomeRuns::expand(std::string_view encoded) {
+  std::vector<Outcome> outcomes;
+  for (core::ByteReader reader(encoded); reader.remaining() > 0; reader.varint(), reader.sized()) {
+    const auto length = reader.varint();
+    outcomes.insert(outcomes.end(), length, static_cast<Outcome>(reader.varint()));
+  }
+  return outcomes;
+}
+
 }  // namespace flexi::pipeline

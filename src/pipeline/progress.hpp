@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/progress.hpp"
 
@@ -38,6 +39,8 @@ class OutcomeRuns {
   std::string take();
   /// The outcome of the record at `index`. Its reason views `encoded`.
   static Run at(std::string_view encoded, std::uint64_t index);
+  /// One for each record.
+  static std::vector<Outcome> expand(std::string_view encoded);
 
  private:
   void close_run();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "pipeline/appender.hpp"
+#include "pipeline/outgoing_batch.hpp"
 #include "pipeline/progress.hpp"
 
 namespace flexi::pipeline {
@@ -45,6 +46,7 @@ Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, core:
     receipt.reason = pending->failures.reason;
     receipt.at = pending->failures.retry_at;
   }
+  if (!cursor.paused.empty()) receipt.reason = "paused: " + cursor.paused, receipt.at = {};
   if (cursor.parked) receipt.reason = "parked: its destination is no longer configured (see `flexiconnect backlog list`)", receipt.at = {};
   return receipt;
 }
@@ -89,7 +91,25 @@ Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view 
   return dispositions;
 }
 
-Result<std::vector<Receipt>> find_flow_receipts(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans) {
+Message copy_message(std::string action, const core::Entry& entry, std::size_t max_bytes) {
+  const auto unwrapped = entry.is_payload ? drivers::wire::content_of(payload_of(entry)) : core::not_found({});
+  Message message{.action = std::move(action),
+                  .id = entry.id(),
+                  .content = unwrapped ? unwrapped.value() : drivers::wire::copy_of(entry.record),
+                  .at = entry.accepted_at,
+                  .is_copy = entry.is_copy,
+                  .hops = std::string(entry.hops),
+                  .file = std::string(entry.location.file),
+                  .line = entry.location.line};
+  auto& value = message.content.bytes;
+  message.bytes = value.size();
+  if (value.size() <= max_bytes) return message;
+  for (int back = 0; back < 3 && (static_cast<unsigned char>(value[max_bytes]) & 0xC0) == 0x80; ++back) --max_bytes;
+  value = value.substr(0, max_bytes);
+  return message;
+}
+
+Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans, Detail detail) {
   const std::string_view text = id.str();
   const auto lock = flow.lock_writes();
   FLEXI_TRY(auto occurrences, flow.environment().journal.find_keys(flow.id(), {&text, 1}));
@@ -98,21 +118,30 @@ Result<std::vector<Receipt>> find_flow_receipts(Flow& flow, const core::MessageI
   }
   FLEXI_TRY(auto dispositions, find_dispositions(flow, text, occurrences));
 
-  std::vector<Receipt> receipts;
+  MessageDetails details{flow.row().action};
+  std::vector<core::AttemptRow> attempts;
+  if (detail == Detail::all) {
+    FLEXI_TRY(attempts, flow.environment().journal.find_attempts(text));
+  }
+  const auto describe = [&](Receipt& receipt, const core::Entry& entry) {
+    describe_origin(receipt, entry);
+    if (detail == Detail::all && !details.message) details.message = copy_message(details.action, entry, std::string::npos);
+  };
   for (auto& [cursor, receipt, key, held_entry] : dispositions) {
     receipt.id = id;
     receipt.action = flow.cursor(cursor).identity.label;
     receipt.where = "queue";
     receipt.way = core::to_string(core::Via::amqp);
-    if (!held_entry.empty()) describe_origin(receipt, core::Entry::decode(held_entry));
+    if (!held_entry.empty()) describe(receipt, core::Entry::decode(held_entry));
     if (key) {
       receipt.accepted_at = key->at;
       FLEXI_TRY(const auto row, flow.read(key->offset));
-      if (row && row->first <= key->offset) describe_origin(receipt, with_context((*row->batch)[key->offset - row->first], *row));
+      if (row && row->first <= key->offset) describe(receipt, with_context((*row->batch)[key->offset - row->first], *row));
     }
-    receipts.push_back(std::move(receipt));
+    auto& destination = details.destinations.emplace_back(MessageDetails::Destination{std::move(receipt)});
+    std::ranges::copy_if(attempts, std::back_inserter(destination.attempts), [cursor = cursor](auto& attempt) { return attempt.cursor == cursor; });
   }
-  return receipts;
+  return details;
 }
 
 core::TraceContext trace_of(const core::Entry& entry) {

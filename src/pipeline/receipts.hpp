@@ -7,6 +7,7 @@
 
 #include "core/receipt.hpp"
 #include "pipeline/flow.hpp"
+#include "pipeline/messages.hpp"
 
 namespace flexi::pipeline {
 
@@ -22,8 +23,9 @@ struct Disposition {
 /// @param occurrences of the id in this flow, in ascending order of offset; the result points into them
 core::Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view id, std::span<const core::KeyRow> occurrences);
 
-/// @param spans those that may contain the id, of any flow
-core::Result<std::vector<core::Receipt>> find_flow_receipts(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans);
+enum class Detail { receipts, all };
+/// @param spans those that may contain the id, of any flow @return without destinations if the flow has no such message
+core::Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans, Detail detail);
 
 /// The caller's trace. A record from a source has one that is derived from its id.
 core::TraceContext trace_of(const core::Entry& entry);

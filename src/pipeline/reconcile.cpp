@@ -52,6 +52,8 @@ class Reconciler {
     for (std::size_t i = 0; i < specs.size(); ++i)
       for (std::size_t j = 0; j < sources[i].size(); ++j) {
         FLEXI_TRY(auto source, resolve_source(specs[i], specs[i].sources[j], result_.actions[i].flow, sources[i][j]));
+        for (const auto& pause : stored_.pauses)
+          if (pause.endpoint == source.row.id) source.paused = pause.reason;
         result_.actions[i].sources.push_back(std::move(source));
       }
     retire_unclaimed();

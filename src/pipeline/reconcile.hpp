@@ -16,6 +16,7 @@ struct Reconciliation {
   struct Source {
     core::SourceRow row{};
     std::string waiting{};  ///< why it must not start, and what to do; it then has no row
+    std::string paused{};   ///< PauseRow::reason
   };
   /// The vectors run parallel to those of the FlowSpec.
   struct Action {

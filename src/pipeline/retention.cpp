@@ -98,7 +98,11 @@ Result<bool> Trimmer::trim(const Retention& retention) {
               environment.journal.list_held({.state = core::HeldRow::State::discarded, .cursor = cursor.id, .before = {before, 0}, .limit = kMaxTrimmedRows}));
     for (const auto& row : rows) release(transaction, row);
   }
-  if (!transaction.trimmed.empty() || !transaction.released.empty()) {
+  // A flow that has never had a failure is spared the commit.
+  const auto has_failed = [](auto& cursor) { return cursor.counts.redelivered + cursor.counts.dead + cursor.counts.discarded > 0; };
+  if (now >= next_full_purge_ && std::ranges::any_of(flow_.cursors(), has_failed))
+    transaction.expired_attempts.emplace_back(flow_.id(), now - std::max(retention.age, environment.limits.keep_ids));
+  if (!transaction.trimmed.empty() || !transaction.released.empty() || !transaction.expired_attempts.empty()) {
     FLEXI_TRY(flow_.commit(transaction));
   }
   FLEXI_TRY(const bool more_keys, purge(empty, now));

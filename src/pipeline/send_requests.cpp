@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "pipeline/ids.hpp"
 #include "pipeline/receipts.hpp"
 #include "pipeline/sender.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::pipeline {
 
@@ -16,6 +18,11 @@ namespace {
 
 // Records that are failing, or queued behind a failing one of their key, hold up other keys once they fill the window.
 constexpr std::size_t kMaxPendingRecords = 4096, kMaxPendingBytes = 32 << 20;
+constexpr std::size_t kMaxLinesBytes = 1 << 20;
+constexpr std::chrono::hours kLongestRetryAfter{24};
+/// After this many rejections in a row, it is the destination that is failing.
+constexpr std::int64_t kFailingRejections = 5;
+constexpr std::int64_t kWholeBatchAttempts = 5;
 
 std::size_t key_hash_of(const core::Entry& entry) {
   const auto key = entry.is_payload ? drivers::wire::key_of(payload_of(entry)) : std::string(entry.record.key_bytes());
@@ -24,102 +31,202 @@ std::size_t key_hash_of(const core::Entry& entry) {
 
 bool may_pass(core::ErrorKind kind) { return core::is_transient(kind) || kind == core::ErrorKind::internal || kind == core::ErrorKind::cancelled; }
 
+/// A value that is not JSON becomes a `$message` envelope.
+Result<std::string> json_line_of(const core::Request& request) {
+  FLEXI_TRY(auto content, drivers::wire::content_of(*request.payload.get_if<core::Json>()));
+  auto line = runtime::is_json(content.bytes) ? std::move(content.bytes) : drivers::wire::payload_of({.bytes = std::move(content.bytes)}).text;
+  std::erase_if(line, [](char c) { return c == '\n' || c == '\r'; });
+  return line + "\n";
+}
+
 }  // namespace
 
 Result<Timestamp> Sender::send_requests() {
   FLEXI_TRY(fill_window(kMaxPendingRecords, kMaxPendingBytes, Window::Storage::copied));
-  if (guard_.is_searching() && in_flight_ > 0) return Scheduler::kWhenWoken;
-  auto next_retry = Scheduler::kWhenWoken;
-  const auto selected = select_requests(std::min<std::size_t>(environment_.limits.concurrency - in_flight_, guard_.max_records()), next_retry);
-  if (selected.empty()) return next_retry;
+  if (window_.items().empty() || (guard_.is_searching() && in_flight_ > 0)) return Scheduler::kWhenWoken;
+  auto next = Scheduler::kWhenWoken;
+  const auto batch = std::min(destination_->sending.batch, batch_limit_);
+  const auto selected = select_requests(std::min(request_allowance(next) * std::max<std::size_t>(batch, 1), guard_.max_records()), next);
+  if (selected.empty()) return next;
   FLEXI_TRY(arm(selected.size(), selected.back()));
-  for (const auto offset : selected) send_request(window_.at(offset));
+  if (batch > 0) send_lines(selected);
+  for (const auto offset : batch > 0 ? std::span<const core::Offset>() : selected)
+    if (auto request = prepare_request(window_.at(offset))) send_request(std::move(*request), {offset});
   if (in_flight_ == 0 && guard_.disarm()) commit_at_ = Scheduler::kAgain;
-  return next_retry;
+  return destination_->sending.rate > 0 ? std::min(next, next_request_at_) : next;
+}
+
+std::size_t Sender::request_allowance(Timestamp& next) {
+  // Requests that were due during the last moments may catch up, or a commit between two would lower a high rate.
+  constexpr std::chrono::milliseconds kCatchUp{20};
+  const auto& policy = destination_->sending;
+  const auto now = environment_.scheduler.now();
+  if (const auto allowed_at = std::max(held_until_.load(), next_request_at_); now < allowed_at) return next = allowed_at, 0;
+  const auto slots = policy.batch > 0 ? 1 : policy.concurrency > 0 ? policy.concurrency : environment_.limits.concurrency;
+  const auto free = static_cast<std::size_t>(std::max<std::int64_t>(slots - in_flight_, 0));
+  if (policy.rate <= 0) return free;
+  next_request_at_ = std::max(next_request_at_, now - kCatchUp);
+  return std::min(free, 1 + static_cast<std::size_t>(std::chrono::duration<double>(now - next_request_at_).count() * policy.rate));
 }
 
 std::vector<core::Offset> Sender::select_requests(std::size_t limit, Timestamp& next_retry) {
   const auto now = environment_.scheduler.now();
+  const auto& policy = destination_->sending;
+  const bool in_order = policy.ordered || policy.batch > 0;
   std::vector<core::Offset> selected;
   std::unordered_set<std::size_t> busy_keys;
   for (auto& item : window_.items()) {
     if (selected.size() == limit) break;
     if (!item.key_hash) item.key_hash = key_hash_of(item.entry());
-    if ((*item.key_hash != 0 && !busy_keys.insert(*item.key_hash).second) || item.in_flight) continue;
-    if (item.failures && item.failures->retry_at > now) next_retry = std::min(next_retry, item.failures->retry_at);
-    else selected.push_back(item.offset);
+    if (!in_order && *item.key_hash != 0 && !busy_keys.insert(*item.key_hash).second) continue;
+    // The first record of a batch decides when it is due.
+    const bool is_due = !item.failures || item.failures->retry_at <= now || (in_order && !selected.empty());
+    if (!item.in_flight && is_due) selected.push_back(item.offset);
+    else if (!item.in_flight) next_retry = std::min(next_retry, item.failures->retry_at);
+    if (in_order && (selected.empty() || policy.batch == 0)) break;
   }
   return selected;
 }
 
-void Sender::send_request(Item& item) {
+std::optional<core::Request> Sender::prepare_request(Item& item) {
   const auto entry = item.entry();
-  if (withhold(item, entry)) return;
-  if (!entry.defect.empty()) return fail(item, core::invalid_argument(std::string(entry.defect)), Fault::record);
+  if (withhold(item, entry)) return std::nullopt;
+  if (!entry.defect.empty()) return fail(item, core::invalid_argument(std::string(entry.defect)), Fault::record), std::nullopt;
   auto id = core::MessageId::parse(entry.id());
-  if (!id) return fail(item, id.error(), Fault::record);
+  if (!id) return fail(item, id.error(), Fault::record), std::nullopt;
   core::Request request{.id = std::move(id).value(),
                         .action = destination_->identity.label,
                         .payload = payload_of(entry),
                         .via = core::Via::amqp,
                         .ack = core::Ack::stored,
                         .id_from_caller = entry.id_from_caller,
-                        .accepted_at = entry.accepted_at};
-  if (destination_->shape) {
-    auto shaped = destination_->shape->apply(request);
-    if (!shaped) return fail(item, shaped.error(), Fault::record);
-    if (!shaped.value()) return filter(item, entry);
-    request.payload = std::move(*shaped.value());
-  }
+                        .accepted_at = entry.accepted_at,
+                        .id_scope = std::string(entry.key_scope)};
+  if (!destination_->shape) return request;
+  auto shaped = destination_->shape->apply(request);
+  if (!shaped) return fail(item, shaped.error(), Fault::record), std::nullopt;
+  if (!shaped.value()) return filter(item, entry), std::nullopt;
+  request.payload = std::move(*shaped.value());
+  return request;
+}
 
-  auto context = core::CallContext::with_timeout(environment_.limits.attempt_timeout);
-  if (const auto now = environment_.scheduler.now(); entry.expires_at > now)
-    context = context.limited_to(std::chrono::ceil<std::chrono::milliseconds>(entry.expires_at - now));
+/// The request's id is a digest of its records' ids, so a receiver recognises only the very same batch.
+void Sender::send_lines(std::span<const core::Offset> selected) {
+  drivers::wire::Content lines{.bytes = {}, .type = "application/x-ndjson"};
+  std::vector<core::Offset> offsets;
+  std::string ids;
+  for (const auto offset : selected) {
+    auto& item = window_.at(offset);
+    const auto request = prepare_request(item);
+    if (!request) continue;
+    const auto line = json_line_of(*request);
+    if (!line) {
+      fail(item, line.error(), Fault::record);
+      continue;
+    }
+    if (!offsets.empty() && lines.bytes.size() + line.value().size() > kMaxLinesBytes) break;
+    lines.bytes += line.value();
+    ids += request->id.str() + "\n";
+    offsets.push_back(offset);
+  }
+  if (offsets.empty()) return;
+  core::Request request{.id = core::MessageId::parse(digest_id({action_, ids})).value(),
+                        .action = destination_->identity.label,
+                        .payload = drivers::wire::payload_of(lines),
+                        .via = core::Via::amqp,
+                        .ack = core::Ack::stored};
+  send_request(std::move(request), std::move(offsets));
+}
+
+void Sender::send_request(core::Request request, std::vector<core::Offset> offsets) {
+  const auto& policy = destination_->sending;
+  const auto entry = window_.at(offsets.front()).entry();
+  const auto now = environment_.scheduler.now();
+  auto context = core::CallContext::with_timeout(policy.timeout.count() > 0 ? policy.timeout : environment_.limits.attempt_timeout);
+  if (entry.expires_at > now && offsets.size() == 1) context = context.limited_to(std::chrono::ceil<std::chrono::milliseconds>(entry.expires_at - now));
   context.trace = trace_of(entry);
   context.caller = entry.caller;
   context.hops = entry.hops;
   context.add_hop("listener");
 
-  item.in_flight = true;
+  for (const auto offset : offsets) {
+    auto& item = window_.at(offset);
+    item.in_flight = true;
+    if (item.failures) ++redelivered_;
+  }
   ++in_flight_;
-  if (item.failures) ++redelivered_;
-  destination_->requests->send(std::move(request), std::move(context), [inbox = inbox_, task = task_, offset = item.offset](Result<core::Reply> result) {
+  constexpr double kLongestIntervalSeconds = 1e6;
+  if (policy.rate > 0)
+    next_request_at_ += std::chrono::duration_cast<Timestamp::duration>(std::chrono::duration<double>(std::min(1 / policy.rate, kLongestIntervalSeconds)));
+  auto done = [inbox = inbox_, task = task_, offsets = std::move(offsets), began = std::chrono::steady_clock::now()](Result<core::Reply> result) {
+    const auto duration = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
     {
       std::lock_guard lock(inbox->mutex);
-      inbox->answers.emplace_back(offset, std::move(result));
+      inbox->responses.push_back({offsets, std::move(result), duration});
     }
     task->wake();
-  });
+  };
+  destination_->requests->send(std::move(request), std::move(context), std::move(done));
+}
+
+/// Also holds or pauses the destination, if the answer asks for that.
+Sender::Fault Sender::judge_failure(const core::Error& error) {
+  const bool is_gone = error.status == 410 && destination_ && destination_->sending.pauses_when_gone;
+  const bool waits = core::is_untaken(error) || error.status == 401 || error.status == 403 || is_gone;
+  const auto fault = waits ? Fault::destination : may_pass(error.kind) ? Fault::maybe_record : Fault::record;
+  rejections_ = fault == Fault::record ? rejections_ + 1 : 0;
+  const bool is_failing = fault != Fault::record || error.status == 404 || error.status == 405 || rejections_ >= kFailingRejections;
+  report_health(is_failing ? &error : nullptr);
+  if (error.status != 0 && error.retry_after && fault != Fault::record)
+    held_until_ = std::max(held_until_.load(), environment_.scheduler.now() + std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
+  if (is_gone) {
+    pause_ = "it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label";
+    commit_at_ = Scheduler::kAgain;
+  }
+  return fault;
+}
+
+void Sender::collect_failure(const Response& response) {
+  const auto& error = response.result.error();
+  const auto fault = judge_failure(error);
+  // The same batch is sent again, so that its id is recognised. If it keeps failing, halving it finds the record that the receiver refuses.
+  const auto& earlier = window_.at(response.offsets.front()).failures;
+  const bool splits = fault == Fault::record || (fault == Fault::maybe_record && earlier && earlier->attempts >= kWholeBatchAttempts - 1);
+  batch_limit_ = std::max<std::size_t>(response.offsets.size() / (splits ? 2 : 1), 1);
+  if (response.offsets.size() > 1 && fault == Fault::record) return void(rejections_ = 0);
+  for (const auto offset : response.offsets) fail(window_.at(offset), error, response.offsets.size() > 1 ? Fault::destination : fault, response.duration);
+  const auto& item = window_.at(response.offsets.front());
+  if (destination_ && item.outcome == Outcome::pending && item.failures->attempts == 1)
+    environment_.log.warning("message is tried again later",
+                             {{"id", item.entry().id()},
+                              {"action", destination_->identity.label},
+                              {"reason", item.failures->reason},
+                              {"detail", error.status == 0 ? error.detail : ""},
+                              {"attempts", 1},
+                              {"trace", item.entry().traceparent}});
 }
 
 void Sender::collect_answers() {
   std::unique_lock lock(inbox_->mutex);
-  auto answers = std::exchange(inbox_->answers, {});
+  auto responses = std::exchange(inbox_->responses, {});
   lock.unlock();
-  if (answers.empty()) return;
+  if (responses.empty()) return;
 
-  for (auto& [offset, result] : answers) {
-    auto& item = window_.at(offset);
-    item.in_flight = false;
-    if (result) {
-      report_health(nullptr);
-      finish(item, result.value().filtered ? Outcome::filtered : Outcome::delivered);
-      for_waiters_.emplace_back(offset, std::move(result));
+  for (auto& response : responses) {
+    auto& [offsets, result, duration] = response;
+    for (const auto offset : offsets) window_.at(offset).in_flight = false;
+    if (!result) {
+      collect_failure(response);
       continue;
     }
-    const auto& error = result.error();
-    report_health(may_pass(error.kind) ? &error : nullptr);
-    fail(item, error, core::is_untaken(error) ? Fault::destination : may_pass(error.kind) ? Fault::maybe_record : Fault::record);
-    if (destination_ && item.outcome == Outcome::pending && item.failures->attempts == 1)
-      environment_.log.warning("message is tried again later",
-                               {{"id", item.entry().id()},
-                                {"action", destination_->identity.label},
-                                {"reason", item.failures->reason},
-                                {"detail", error.detail},
-                                {"attempts", 1},
-                                {"trace", item.entry().traceparent}});
+    report_health(nullptr);
+    rejections_ = 0;
+    batch_limit_ = std::min(2 * batch_limit_, kMaxDeliveryRecords);
+    for (const auto offset : offsets) finish(window_.at(offset), result.value().filtered ? Outcome::filtered : Outcome::delivered);
+    for (const auto offset : std::span(offsets).subspan(1)) for_waiters_.emplace_back(offset, core::Reply{.message = "delivered"});
+    for_waiters_.emplace_back(offsets.front(), std::move(result));
   }
-  in_flight_ -= std::ssize(answers);
+  in_flight_ -= std::ssize(responses);
   if (guard_.disarm()) commit_at_ = Scheduler::kAgain;
   if (in_flight_ == 0) flow_.notify();
 }

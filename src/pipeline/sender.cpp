@@ -39,12 +39,22 @@ void Sender::set_destination(std::optional<DestinationSpec> destination) {
   task_->wake();
 }
 
+void Sender::retry_now() {
+  retry_now_ = true;
+  task_->wake();
+}
+
 void Sender::describe(DestinationStatus& status) const {
+  // A webhook that rejects everything has no backlog. Once no more messages come, its failure says less and less about the present.
+  constexpr std::chrono::hours kFailureHolds{1};
   status.delivered = delivered_;
-  if (status.parked || status.counts.pending == 0) return;
-  status.oldest = oldest_;
+  if (status.parked) return;
+  const auto now = environment_.scheduler.now();
+  if (status.counts.pending > 0) status.oldest = oldest_;
+  if (const Timestamp until = held_until_; until > now) status.held_until = until;
   std::lock_guard lock(mutex_);
-  status.failure = failure_;
+  status.last_error = last_error_, status.last_error_at = last_error_at_;
+  if (status.counts.pending > 0 || (failure_outlasts_backlog_ && now < last_error_at_ + kFailureHolds)) status.failure = failure_;
 }
 
 Timestamp Sender::step() {
@@ -65,6 +75,11 @@ Result<Timestamp> Sender::work() {
   }
   adopt_destination();
   if (!destination_) return Scheduler::kWhenWoken;
+  if (retry_now_.exchange(false)) end_back_off();
+  if (flow_.is_paused(cursor_)) {
+    FLEXI_TRY(fill_window(1, 1, Window::Storage::copied));  // for the age of the backlog
+    return Scheduler::kWhenWoken;
+  }
   return destination_->ordered ? send_batch() : send_requests();
 }
 
@@ -83,11 +98,15 @@ void Sender::adopt_destination() {
     filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", flow.action}});
   if (same) return;
   resumed_ = false;
-  destination_failures_ = 0;
-  retry_at_ = {};
+  destination_failures_ = rejections_ = 0;
   flow_.waiters().set_outage({});
+  if (destination_) end_back_off();
+}
+
+void Sender::end_back_off() {
+  retry_at_ = held_until_ = Timestamp{};
   for (auto& item : window_.items())
-    if (item.failures && destination_) item.failures->retry_at = {};
+    if (item.failures) item.failures->retry_at = {};
 }
 
 Result<void> Sender::commit() {
@@ -95,8 +114,11 @@ Result<void> Sender::commit() {
   window_.stage(transaction);
   auto& counts = transaction.change(cursor_).added;
   counts.redelivered = redelivered_;
+  transaction.attempts = attempts_;
+  if (!pause_.empty()) transaction.pauses.push_back({cursor_, pause_});
   FLEXI_TRY(flow_.commit(transaction));
   window_.committed();
+  attempts_.clear(), pause_.clear();
   metrics_.count(transaction, flow_);
   delivered_ += static_cast<std::uint64_t>(counts.delivered);
   redelivered_ = journal_failures_ = 0;
@@ -159,12 +181,16 @@ void Sender::filter(Item& item, const core::Entry& entry) {
   if (entry.is_payload) for_waiters_.emplace_back(item.offset, core::Reply{.message = "filtered"});
 }
 
-void Sender::fail(Item& item, core::Error error, Fault fault) {
+void Sender::fail(Item& item, core::Error error, Fault fault, std::chrono::microseconds duration) {
   auto& failures = item.edit_failures();
   failures.attempts += 1;
   failures.counted += fault != Fault::destination;
   const auto entry = item.entry();
   failures.reason = reason_of(fault == Fault::destination ? error : located(error, entry));
+  // The reason of a dead letter already says all that is known of a rejection without an answer.
+  if (fault != Fault::record || error.status != 0)
+    attempts_.push_back({flow_.id(), cursor_, entry.id(), failures.attempts, environment_.scheduler.now() - duration, duration, error.status, failures.reason,
+                         error.status == 0 ? "" : error.detail});
   const bool exhausted = fault == Fault::maybe_record && retry_.max_attempts > 0 && failures.counted >= retry_.max_attempts;
   // A caller that waits for `stored` gets one attempt and decides about the next.
   if (const bool abandoned = abandon(item, entry, Timestamp::max()); abandoned || exhausted || fault == Fault::record) {
@@ -173,7 +199,7 @@ void Sender::fail(Item& item, core::Error error, Fault fault) {
     if (entry.is_payload) for_waiters_.emplace_back(item.offset, std::move(error));
     return;
   }
-  failures.retry_at = environment_.scheduler.now() + retry_delay(failures.attempts, error);
+  failures.retry_at = std::max(environment_.scheduler.now() + retry_delay(failures.attempts, error), held_until_.load());
   commit_at_ = std::min(commit_at_, committed_at_ + kFailureCommitInterval);
   metrics_.retried.add();
 }
@@ -186,6 +212,8 @@ std::chrono::milliseconds Sender::retry_delay(std::int64_t failures, const core:
 void Sender::report_health(const core::Error* error) {
   std::lock_guard lock(mutex_);
   const auto former = std::exchange(failure_, error ? error->message : "");
+  if (error) last_error_ = failure_, last_error_at_ = environment_.scheduler.now();
+  failure_outlasts_backlog_ = destination_ && destination_->requests;
   if (former == failure_ || !destination_ || !destination_->ordered) return;
   const auto& name = destination_->identity.display;
   if (error) environment_.log.warning("a destination is down", {{"destination", name}, {"because", error->message}, {"detail", error->detail}});

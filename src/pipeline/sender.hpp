@@ -27,23 +27,31 @@ class Sender {
   /// Takes effect after the current batch; requests in flight are still awaited. @param destination none: nothing more is sent
   void set_destination(std::optional<DestinationSpec> destination);
   bool has_requests_in_flight() const { return in_flight_ > 0; }
-  /// Fills in `failure`, `delivered` and `oldest`.
+  /// Ends the back-off and any Retry-After.
+  void retry_now();
+  /// Fills in what is not in its CursorRow.
   void describe(DestinationStatus& status) const;
 
  private:
   static constexpr std::size_t kMaxDeliveryRecords = 65'536;
   using Item = Window::Item;
   using Answer = std::pair<core::Offset, core::Result<core::Reply>>;
+  struct Response {
+    std::vector<core::Offset> offsets;  ///< of the request's records
+    core::Result<core::Reply> result;
+    std::chrono::microseconds duration;
+  };
   /// Shared with requests in flight, which may outlive the sender.
   struct Inbox {
     std::mutex mutex;
-    std::vector<Answer> answers;
+    std::vector<Response> responses;
   };
   enum class Fault { record, maybe_record, destination };
 
   core::Timestamp step();
   core::Result<core::Timestamp> work();
   void adopt_destination();
+  void end_back_off();
   core::Result<void> commit();
   core::Result<void> fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage);
   /// Commits the crash guard's mark, if one is needed.
@@ -57,8 +65,15 @@ class Sender {
 
   core::Result<core::Timestamp> send_requests();
   std::vector<core::Offset> select_requests(std::size_t limit, core::Timestamp& next_retry);
-  void send_request(Item& item);
+  /// How many requests may start now. @param next when that may change, if it is the clock that limits them
+  std::size_t request_allowance(core::Timestamp& next);
+  /// None: the record is finished instead.
+  std::optional<core::Request> prepare_request(Item& item);
+  void send_request(core::Request request, std::vector<core::Offset> offsets);
+  void send_lines(std::span<const core::Offset> selected);
   void collect_answers();
+  void collect_failure(const Response& response);
+  Fault judge_failure(const core::Error& error);
 
   /// Finishes a record that must not be sent, because it has expired or crashes the process. @return whether it did
   bool withhold(Item& item, const core::Entry& entry);
@@ -66,7 +81,7 @@ class Sender {
   bool abandon(const Item& item, const core::Entry& entry, core::Timestamp time);
   void finish(Item& item, Outcome outcome);
   void filter(Item& item, const core::Entry& entry);
-  void fail(Item& item, core::Error error, Fault fault);
+  void fail(Item& item, core::Error error, Fault fault, std::chrono::microseconds duration = {});
   std::chrono::milliseconds retry_delay(std::int64_t failures, const core::Error& error);
   /// @param error null: it works
   void report_health(const core::Error* error);
@@ -88,19 +103,26 @@ class Sender {
   std::size_t batch_limit_ = kMaxDeliveryRecords;
   core::Timestamp retry_at_{}, committed_at_{};
   core::Timestamp commit_at_ = core::Timestamp::max();  ///< when the window's changes are due to be committed
+  core::Timestamp next_request_at_{};                   ///< by RequestPolicy::rate
+  std::int64_t rejections_ = 0;                         ///< in a row
+  std::vector<core::AttemptRow> attempts_;              ///< for the next commit
+  std::string pause_;                                   ///< likewise
   std::int64_t destination_failures_ = 0, journal_failures_ = 0, redelivered_ = 0;
   runtime::Metrics::Counter filtered_counter_;
   std::vector<Answer> for_waiters_;  ///< passed on after the next commit
 
   std::atomic<std::int64_t> in_flight_ = 0;
   std::atomic<std::uint64_t> delivered_ = 0;
-  std::atomic<core::Timestamp> oldest_{};
+  std::atomic<core::Timestamp> oldest_{}, held_until_{};
+  std::atomic<bool> retry_now_ = false;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();
 
-  mutable std::mutex mutex_;  ///< the next three members
+  mutable std::mutex mutex_;  ///< the members down to `task_`
   std::optional<DestinationSpec> next_destination_;
   bool destination_changed_ = false;
-  std::string failure_;
+  std::string failure_, last_error_;
+  core::Timestamp last_error_at_{};
+  bool failure_outlasts_backlog_ = false;
 
   const std::shared_ptr<Scheduler::Task> task_;
 };

@@ -28,8 +28,8 @@ std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return ba
 
 SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through)
     : flow_(flow), environment_(flow.environment()), writer_(writer), spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through),
-      counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
-                                            {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
+      reader_name_(row.reader), counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
+                                                                      {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
       row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()), status_{flow_row_.action, spec_.identity.display, spec_.identity.label},
       committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_task("source", [this] { return step(); })) {}
 
@@ -45,8 +45,23 @@ void SourceReader::stop() {
 }
 
 SourceStatus SourceReader::status() const {
-  std::lock_guard lock(mutex_);
-  return status_;
+  std::unique_lock lock(mutex_);
+  auto status = status_;
+  const auto checkpoint = committed_checkpoint_;
+  lock.unlock();
+  if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing) status.lag = lag;
+  if (spec_.describe_position) status.position = spec_.describe_position(checkpoint, reader_name_);
+  return status;
+}
+
+void SourceReader::retry_now() {
+  retry_now_ = true;
+  task_->wake();
+}
+
+void SourceReader::report_caught_up() {
+  complete_ |= spec_.drain;
+  lag_ = 0;
 }
 
 Timestamp SourceReader::step() {
@@ -54,10 +69,11 @@ Timestamp SourceReader::step() {
   if (ended_) {
     std::lock_guard lock(mutex_);
     status_.state = SourceStatus::State::ended;
+    lag_ = 0;
     status_.reason.clear();
     return Scheduler::kWhenWoken;
   }
-  if (environment_.scheduler.now() < retry_at_) return retry_at_;
+  if (!retry_now_.exchange(false) && environment_.scheduler.now() < retry_at_) return retry_at_;
 
   const auto result = run();
   ended_ = result.has_value();
@@ -165,6 +181,7 @@ void SourceReader::wait_for_room() {
 bool SourceReader::push(std::string_view checkpoint) {
   if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
   if (records_until_limit() == 0) return false;
+  if (auto caught_up = std::uint64_t{0}; !batch_->empty()) lag_.compare_exchange_strong(caught_up, kUnknownLag);
   wait_for_room();
   // The first batch after a stop request is still taken, because a pipe cannot be read again.
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;

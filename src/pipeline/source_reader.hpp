@@ -24,6 +24,7 @@ class SourceReader final : private core::Intake {
   /// Does not wait, so that many sources can stop at the same time.
   void request_stop();
   void stop();
+  void retry_now();
   const SourceSpec& spec() const { return spec_; }
   SourceStatus status() const;
 
@@ -40,7 +41,8 @@ class SourceReader final : private core::Intake {
   bool stopping() const override { return stopping_ || complete_; }
   void report_connected() override;
   void report_lost(std::uint64_t count, std::string_view reason) override;
-  void report_caught_up() override { complete_ |= spec_.drain; }
+  void report_caught_up() override;
+  void report_lag(std::uint64_t records) override { lag_ = records; }
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
   void report_notice(std::string_view text) override;
@@ -62,6 +64,7 @@ class SourceReader final : private core::Intake {
   const SourceSpec spec_;
   const core::FlowRow flow_row_;
   const bool write_through_;
+  const std::string reader_name_;
   runtime::Metrics::Counter counter_;
 
   // Used by the source's thread only.
@@ -81,7 +84,9 @@ class SourceReader final : private core::Intake {
   bool complete_ = false;     ///< it has been drained, or has reached its limit
   bool ended_ = false, pushed_while_stopping_ = false;
 
-  std::atomic<bool> stopping_ = false;
+  static constexpr std::uint64_t kUnknownLag = ~std::uint64_t{0};
+  std::atomic<bool> stopping_ = false, retry_now_ = false;
+  std::atomic<std::uint64_t> lag_ = kUnknownLag;
   std::atomic<std::uint64_t> committed_ = 0;
   std::atomic<std::size_t> uncommitted_batches_ = 0, uncommitted_bytes_ = 0;
 

@@ -34,6 +34,16 @@ struct RetryPolicy {
   std::int64_t max_attempts = 0;  ///< failures that may be the record's fault, after which it is a dead letter; 0: no limit
 };
 
+/// How requests are sent to a RequestTarget.
+struct RequestPolicy {
+  std::chrono::milliseconds timeout{0};  ///< 0: Limits::attempt_timeout
+  std::int64_t concurrency = 0;          ///< 0: Limits::concurrency
+  double rate = 0;                       ///< requests per second; 0: no limit
+  bool ordered = false;                  ///< as if all records had one key
+  std::size_t batch = 0;                 ///< the most records in one request, as JSON Lines and in order; 0: each record is a request
+  bool pauses_when_gone = true;          ///< false: a record that is answered with 410 is a dead letter
+};
+
 struct DestinationSpec {
   core::EndpointIdentity identity;
   std::string renamed_from{};  ///< a former name, address or display name
@@ -42,6 +52,7 @@ struct DestinationSpec {
   std::shared_ptr<RequestTarget> requests{};
   std::shared_ptr<const Shape> shape{};  ///< null: all records, unchanged
   RetryPolicy retry{};
+  RequestPolicy sending{};
 };
 
 struct SourceSpec {
@@ -56,6 +67,9 @@ struct SourceSpec {
   bool drain = false;       ///< it ends once it has caught up
   std::uint64_t limit = 0;  ///< it ends after this many records; 0: no limit
   std::function<void(std::string_view)> notice{};  ///< receives Intake::report_notice(); null: the log does
+  /// What makes it read from the beginning: an empty checkpoint, or a new reader name as well.
+  enum class Reset { impossible, checkpoint, reader } reset = Reset::impossible;
+  std::function<std::string(const std::string& checkpoint, const std::string& reader)> describe_position{};
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

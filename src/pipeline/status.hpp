@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,7 +11,7 @@
 namespace flexi::pipeline {
 
 struct SourceStatus {
-  enum class State { reading, failing, ended, waiting };
+  enum class State { reading, failing, ended, waiting, paused };
   std::string action, source, label;
   State state = State::reading;
   std::string reason{};                       ///< why it is failing or waiting, and what to do
@@ -19,15 +20,20 @@ struct SourceStatus {
   core::Timestamp last_loss_at{};
   bool is_input_wrong = false;           ///< it is failing because its input is missing or invalid, rather than unreachable
   std::uint64_t done = 0, total = 0;  ///< Intake::report_progress()
+  std::optional<std::uint64_t> lag{};  ///< unread records, if known
+  std::string position{};
 };
 
 struct DestinationStatus {
   std::string action, destination, label;
   bool parked = false;          ///< it is no longer configured
-  std::string failure{};        ///< empty: the last attempt succeeded, or nothing is pending
+  std::string failure{};        ///< empty: the last attempt succeeded, or it no longer matters
   std::uint64_t delivered = 0;  ///< since the process started
   core::CursorCounts counts{};
   core::Timestamp oldest{};  ///< when the oldest pending record was accepted; zero: there is none, or it is parked
+  std::string paused{};      ///< why
+  std::string last_error{};  ///< since the process started
+  core::Timestamp last_error_at{}, held_until{};  ///< the latter by Retry-After
 };
 
 struct QuotaStatus {

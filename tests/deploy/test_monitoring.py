@@ -198,8 +198,10 @@ def firing(client):
 
 def test_a_real_prometheus_reads_the_product_and_fires(prometheus, whole, tmp_path):
     use(whole)
-    embedded = Part("broker", tmp_path, {}, name="embedded").start()  # whose queue is its own
+    flow = {"FLEXI_ACTIONS_TICKS_FROM": "cron:0 7 24 12 *", "FLEXI_ACTIONS_TICKS_TO": f"file:{tmp_path}/ticks"}
+    embedded = Part("broker", tmp_path, flow, name="embedded").start()  # whose queue is its own
     try:
+        eventually(lambda: "flexi_source_failing" in metrics_of(embedded), "its flow is sampled")
         told = series_of(whole | {"embedded": embedded})
     finally:
         embedded.close()

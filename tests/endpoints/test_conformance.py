@@ -5,6 +5,7 @@ Test ids name the system and the mode (see modes.py), so `-k "redis and copy"` s
 
 import concurrent.futures
 import os
+import shutil
 import subprocess
 import time
 
@@ -208,6 +209,35 @@ def test_our_process_is_killed_while_messages_go_out(system, run, tmp_path):
     url, file = destination_of(system), tmp_path / "in.jsonl"
     source = f"file://{file}?follow=yes"
     messages = deliver_with_kills(run, tmp_path, source, url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name))
+    check_delivered(system, bodies(system.read(system.name)), messages)
+
+
+@in_modes("rabbitmq")
+def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tmp_path):
+    """The data folder is set back, as if the process had died between RabbitMQ's confirmation and saving the source's position."""
+    if not system.stores_once:
+        pytest.skip("it does not recognise repeats")
+    url, file, messages = destination_of(system), tmp_path / "in.jsonl", numbered(300)
+
+    def deliver(first, end):
+        append_lines(file, bodies(messages[first:end]))
+        with run(tmp_path, f"file://{file}?follow=yes", url) as flow:
+            wait_for(lambda: system.read(system.name), end, flow)
+            assert flow.stop() == 0, flow.said()
+
+    def database_files(folder):
+        return list(folder.glob("flexiconnect.db*"))
+
+    data, saved = tmp_path / "data", tmp_path / "saved"
+    deliver(0, 100)
+    saved.mkdir()
+    for each in database_files(data):
+        shutil.copy(each, saved)
+    deliver(100, 200)
+    for each in database_files(data):
+        each.unlink()
+    shutil.copytree(saved, data, dirs_exist_ok=True)
+    deliver(200, 300)
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 

@@ -79,6 +79,8 @@ class InterceptedJournal final : public core::Journal {
   Result<std::vector<core::BatchRow>> list_batches(core::RowId flow, core::Offset offset, std::size_t limit) override {
     return real->list_batches(flow, offset, limit);
   }
+  Result<void> scan(const Scan& range, const Visitor& visit) override { return real->scan(range, visit); }
+  Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override { return real->find_attempts(id); }
   Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override { return real->find_spans(position); }
   Result<std::vector<core::KeyRow>> find_keys(core::RowId flow, std::span<const std::string_view> ids) override { return real->find_keys(flow, ids); }
   Result<std::vector<core::HeldRow>> find_held(std::string_view id) override { return real->find_held(id); }

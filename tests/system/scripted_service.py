@@ -28,7 +28,9 @@ class Service:
 
             def do_POST(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                outer.requests.append({"path": self.path, "headers": {key.lower(): value for key, value in self.headers.items()}, "body": body})
+                outer.requests.append(
+                    {"method": self.command, "path": self.path, "headers": {key.lower(): value for key, value in self.headers.items()}, "body": body}
+                )
                 answer = outer.script.popleft() if outer.script else outer.always or (200, json.dumps({"n": len(outer.requests), "by": name}).encode(), {})
                 if answer in ("silence", "late"):
                     outer.release.wait(60)
@@ -43,6 +45,8 @@ class Service:
                     self.send_header(key, value)
                 self.end_headers()
                 self.wfile.write(content)
+
+            do_PUT = do_POST
 
             def log_message(self, *_):
                 pass

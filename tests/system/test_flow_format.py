@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A stored journal stays readable: data/journal.db.xz holds waiting, delayed and dead messages and the checkpoint of a source.
 
-FLEXI_RECORD_JOURNAL=1 records the sample. Once a format is released, add a sample for the next one and keep this one."""
+data/journal_2.db.xz holds a pause and a failed attempt. FLEXI_RECORD_JOURNAL=1 records it. Once a format is released, add a sample for the next one and keep this one."""
 
 import contextlib
 import lzma
@@ -9,9 +9,10 @@ import os
 import pathlib
 import sqlite3
 
-from flow_support import REJECTED, UNAVAILABLE, action, append, in_seconds, lines, make_webhook, numbered, received, serve  # noqa: F401
+from flow_support import action, append, lines, make_webhook, numbered, received, serve, until  # noqa: F401
 
 SAMPLE = pathlib.Path(__file__).parent / "data/journal.db.xz"
+SAMPLE_2 = SAMPLE.with_name("journal_2.db.xz")
 ENVELOPE = {"$message": {"key": "customer 7", "type": "text/csv", "headers": {"trace": "17"}, "text": "a;b"}}
 
 
@@ -25,25 +26,33 @@ class TestRecord:
     __test__ = "FLEXI_RECORD_JOURNAL" in os.environ
 
     def test_record(self, serve, make_webhook, tmp_path):
-        webhook = make_webhook()
-        append(tmp_path / "in", numbered(0, 100))
-        server = serve(configuration(webhook))
-        server.expect_ledger(stored=100)
-        webhook.always = REJECTED
-        server.send("dead", key="dead")
-        server.expect_dead_letters(1)
-        webhook.always = UNAVAILABLE
-        server.send(ENVELOPE, key="waiting")
-        server.send("delayed", key="delayed", at=in_seconds(2))
-        server.kill()
+        server = serve(action(to=[{"name": "erp", "url": make_webhook((410, b"moved", {})).url}]))
+        server.send("paused", key="paused")
+        until(lambda: server.rows("destinations", "paused"), "it is paused")
+        server.terminate()
         with contextlib.closing(sqlite3.connect(server.data_dir / "flexiconnect.db")) as database:
             database.execute("VACUUM INTO ?", (str(tmp_path / "sample.db"),))
-        SAMPLE.write_bytes(lzma.compress((tmp_path / "sample.db").read_bytes()))
+        SAMPLE_2.write_bytes(lzma.compress((tmp_path / "sample.db").read_bytes()))
+
+
+def restore(sample, folder):
+    (folder / "data").mkdir(mode=0o700)
+    (folder / "data/flexiconnect.db").write_bytes(lzma.decompress(sample.read_bytes()))
+
+
+def test_stored_pauses_and_attempts_are_read(serve, make_webhook, tmp_path):
+    restore(SAMPLE_2, tmp_path)
+    webhook = make_webhook()
+    server = serve(action(to=[{"name": "erp", "url": webhook.url}]))
+    assert "410" in server.rows("destinations", "paused")[0]["because"]
+    assert server.get("/flows/messages/paused")["destinations"][0]["timeline"][1]["response"] == "moved"
+    server.cli("flows", "resume", "orders")
+    server.expect_ledger(accepted=1, stored=1)
+    assert webhook.requests[0]["headers"]["webhook-id"] == "orders:paused"
 
 
 def test_a_stored_journal_is_resumed(serve, make_webhook, tmp_path):
-    (tmp_path / "data").mkdir(mode=0o700)
-    (tmp_path / "data/flexiconnect.db").write_bytes(lzma.decompress(SAMPLE.read_bytes()))
+    restore(SAMPLE, tmp_path)
     # The recorded inode no longer exists, so the source finds its checkpoint by content in a rotated file.
     append(tmp_path / "in.1", numbered(0, 101))
     append(tmp_path / "in", [])
@@ -53,6 +62,7 @@ def test_a_stored_journal_is_resumed(serve, make_webhook, tmp_path):
     assert sorted(received(webhook)) == ['"delayed"', "a;b", '{"n": 100}']
     headers = webhook.requests[webhook.ids().index("waiting")]["headers"]
     assert (headers["x-flexi-key"], headers["content-type"], headers["trace"]) == ("customer 7", "text/csv", "17")
+    assert headers["webhook-id"] == "waiting", "a message that was accepted without the action's prefix keeps its id"
     assert (server.post(ENVELOPE, key="waiting").status_code, server.post({}, key="waiting").status_code) == (202, 409)
 
     assert "no such customer" in server.get("/dlq/dead")["reason"]

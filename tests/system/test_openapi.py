@@ -7,7 +7,7 @@ import uuid
 import jsonschema
 import pytest
 import yaml
-from conftest import EXAMPLE_USER, ROOT, envelope, eventually, post_log
+from conftest import EXAMPLE_USER, ON_SERVICES, ROOT, envelope, eventually, post_log
 
 DOCUMENT = yaml.safe_load((ROOT / "schemas/openapi.yaml").read_text())
 METHODS = {"get", "post", "put", "patch", "delete"}
@@ -18,7 +18,8 @@ RESOLVER = jsonschema.RefResolver.from_schema(DOCUMENT)
 ROUTES = {"post /", "get /", "post /handle", "post /log-gRPC", "post /authenticate", "post /log", "post /send", "post /actions/{action}", "post /hooks/{action}", "get /logs", "get /logs/{id}", "get /logs/count", "get /logs/tail", "get /receipts/{id}", "get /ledger",
           "get /mails", "get /mails/{id}", "delete /mails/{id}", "post /mails/{id}/release", "get /users", "post /users", "get /users/{id}", "put /users/{id}", "delete /users/{id}",
           "post /users/{id}/password", "get /me", "get /dlq", "get /dlq/{id}",
-          "get /backlogs", "post /backlogs/reassign", "post /backlogs/discard", "get /sources", "post /sources/resume",
+          "get /backlogs", "post /backlogs/reassign", "post /backlogs/discard", "get /sources", "post /sources/resume", "post /sources/reset", "get /dlq/groups",
+          "get /flows", "get /flows/history", "get /flows/messages", "get /flows/messages/{id}", "post /flows/pause", "post /flows/resume", "post /flows/retry", "post /flows/replay",
           "post /dlq/{id}/replay", "delete /dlq/{id}", "post /dlq/replay", "delete /dlq", "post /lab/runs", "get /system", "post /system/reload", "get /system/alerts", "post /system/alerts/try", "get /ping", "get /healthz", "get /readyz", "get /metrics", "get /openapi.yaml"}
 
 
@@ -74,7 +75,7 @@ def existing(shared):
         envelope(post_log(client, "b", "2", headers={"Idempotency-Key": key}, via="amqp", ack="accepted"), 202)
         letter = eventually(lambda: client.get("/dlq").json()["data"], "a dead letter")[0]
         mail = client.get("/mails").json()["data"][0]
-        return {"/mails": mail["id"], "/dlq": letter["id"], "/users": 1, "/logs": key, "/receipts": key}
+        return {"/mails": mail["id"], "/dlq": letter["id"], "/users": 1, "/logs": key, "/receipts": key, "/flows": key}
 
 
 def urls(method, path, existing):
@@ -107,12 +108,14 @@ def test_every_operation_answers_as_documented(http, existing, method, path):
                 response = http.request(method.upper(), url, json=body, params=chosen, headers=headers)
                 check(response, method, path)
                 statuses.append(response.status_code)
-    if path == "/receipts/{id}":
+    if path == "/flows/messages" and ON_SERVICES:
+        assert set(statuses) == {409}  # RabbitMQ cannot be searched
+    elif path == "/receipts/{id}":
         assert set(statuses) == {200}  # an id that nobody knows is `unknown`
     elif path == "/hooks/{action}":
         assert set(statuses) == {404}  # nobody sends webhooks here; test_webhooks.py has those that do
-    elif path.startswith(("/backlogs/", "/sources/")):
-        assert set(statuses) == {404}  # nothing is parked or waiting here; test_flow_administration.py checks the other answers
+    elif path.startswith(("/backlogs/", "/sources/", "/flows/messages/")) or (method == "post" and path.startswith("/flows/")):
+        assert set(statuses) == {404}  # there are no flows here; test_flow_administration.py and test_flow_operations.py check the other answers
     elif "{id}" in path and method != "delete" and "release" not in path and "replay" not in path:
         assert statuses[0] == 200 and 404 in statuses
     elif "{id}" not in path:

@@ -123,7 +123,7 @@ def test_the_page_has_the_transports_that_the_server_names(page, own):  # noqa: 
         page.go("#/send")
         eventually(lambda: set(vias) <= set(page.values("input[name=via]")), "each can be sent by")
         page.go("#/system")
-        eventually(lambda: page.texts(".way-node strong") == vias, "the map has each")
+        eventually(lambda: page.texts(".way-node strong") == [via.replace("amqp", "queue") for via in vias], "the map has each, and no amqp without RabbitMQ")
         page.go("#/lab")
         eventually(lambda: page.values("input[name=ways]") == vias, "each can be raced")
     colours = page.driver.execute_script("const style = getComputedStyle(document.documentElement); return arguments[0].map((via) => style.getPropertyValue(`--way-${via}`))", vias)

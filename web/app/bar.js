@@ -10,7 +10,7 @@ import { texts } from "./texts.js";
 import { themeButton } from "./theme-button.js";
 
 const words = texts.shell;
-const onPhone = ["send", "log", "mail", "failed"];
+const onPhone = ["send", "flows", "log", "mail", "failed"];
 
 function link(name) {
   return h("a", { href: `#/${name}`, "data-view": name }, icon(name), h("span", { className: "name" }, words.views[name]));
@@ -51,7 +51,7 @@ export function startBar(bar, { names, trouble, signIn }) {
   document.addEventListener("keydown", (event) => event.key === "Escape" && open(false));
 
   bar.append(
-    h("a", { className: "brand", href: "#/send" }, h("img", { src: "app/icon.svg", alt: "", width: 30, height: 30 }), "FlexiConnect"),
+    h("a", { className: "brand", href: "#/" }, h("img", { src: "app/icon.svg", alt: "", width: 30, height: 30 }), "FlexiConnect"),
     h("div", { className: "health", role: "status" }, pill),
     h("nav", { "aria-label": words.navigation }, h("ul", { className: "plain" }, ...onPhone.map(item)), more, rest));
 

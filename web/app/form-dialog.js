@@ -8,7 +8,7 @@ let made = 0;
 
 /** An input with its label, and a hint where there is one. */
 export function field(label, properties, hint) {
-  const id = `field-${++made}`;
+  const id = properties?.id ?? `field-${++made}`;
   const input = h("input", { id, type: "text", autocomplete: "off", spellcheck: false, ...(hint ? { "aria-describedby": `${id}-hint` } : {}), ...properties });
   const element = h("div", { className: "field" }, h("label", { htmlFor: id }, label), input, hint ? h("p", { className: "hint", id: `${id}-hint` }, hint) : "");
   return { element, input };

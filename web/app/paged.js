@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A list that is read page by page and refreshed from the top: caught mails and failed messages.
 
-import { administer } from "./api.js";
 import { h, notify } from "./dom.js";
 
 const shownAtMost = 1000;
@@ -13,8 +12,9 @@ const partly = (answer) => answer.message === "ok" ? "" : answer.message;
  * The first page comes with the first refresh. A refresh leaves the rows alone that are still there: what was loaded, opened, half confirmed
  * or has the focus stays so.
  * @param row makes the <li> of an item; @param key tells items apart; @param failing begins the sentence for the notice
+ * @param read gets the page at a cursor, "" for the first
  */
-export function pagedList({ path, list, more, notice, row, key = (item) => item.id, empty, failing }) {
+export function pagedList({ read, list, more, notice, row, key = (item) => item.id, empty, failing }) {
   let rows = new Map();  // <li>s by key, in the order shown
   let next = "";
   let run = 0;    // each refresh is a new run; answers to an older one are dropped
@@ -43,7 +43,7 @@ export function pagedList({ path, list, more, notice, row, key = (item) => item.
 
   async function refresh() {
     const mine = ++run;
-    const answer = await administer("GET", path, undefined, { exact: true });
+    const answer = await read("");
     if (mine !== run) return;
     notify(notice, answer.ok ? partly(answer) : `${failing} ${answer.message}`);
     if (!answer.ok) return;
@@ -60,7 +60,7 @@ export function pagedList({ path, list, more, notice, row, key = (item) => item.
   more.addEventListener("click", async () => {
     const mine = epoch;
     more.disabled = true;
-    const answer = await administer("GET", `${path}?${new URLSearchParams({ cursor: next })}`, undefined, { exact: true });
+    const answer = await read(next);
     more.disabled = false;
     if (mine !== epoch) return;
     notify(notice, answer.ok ? partly(answer) : `${failing} ${answer.message}`);
@@ -77,5 +77,14 @@ export function pagedList({ path, list, more, notice, row, key = (item) => item.
     show(left);
   }
 
-  return { refresh, drop };
+  /** After a change of what `read` selects. */
+  function restart() {
+    epoch += 1;
+    next = "";
+    rows = new Map();
+    list.replaceChildren();
+    return refresh();
+  }
+
+  return { refresh, drop, restart };
 }

@@ -6,11 +6,13 @@
 // mount builds its DOM into `root`; update is called when the address changes within the view, also by the view's own go();
 // leave stops every timer, stream and listener outside of `root`. A view is loaded when it is first opened.
 
+import { administer } from "./api.js";
 import { h } from "./dom.js";
 import { texts } from "./texts.js";
 
 const views = {
   send: () => import("./views/send.js"),
+  flows: () => import("./views/flows.js"),
   log: () => import("./views/log.js"),
   mail: () => import("./views/mail.js"),
   failed: () => import("./views/failed.js"),
@@ -58,9 +60,16 @@ function mount(module, root, address) {
   }
 }
 
+/** The start view is Flows if there are any. A server that is slow to say so does not hold up the page. */
+async function startAddress() {
+  const answer = await Promise.race([administer("GET", "/flows", undefined, { quiet: true }), new Promise((resolve) => setTimeout(resolve, 2000))]);
+  return answer?.data?.length ? "#/flows" : "";
+}
+
 async function render({ anew = false } = {}) {
-  const { name, ...address } = parse(location.hash);
   const mine = ++run;
+  const { name, ...address } = parse(location.hash.length > 2 ? location.hash : await startAddress());
+  if (mine !== run) return;
   if (current?.name === name && !anew) {
     current.view.update(address);
     return;

@@ -15,10 +15,10 @@ const box = (id, { well = true, className = "" }, ...content) => h("div", { clas
 const address = (text, className = "hint mono") => (text ? h("span", { className }, ...jointed(text.replace(/^\w+:\/\//, ""))) : "");
 const line = (text, className = "hint") => (text ? h("span", { className: `${className} clip`, title: text }, text) : "");
 
-function wayLabel(service, way) {
+function wayLabel(service, way, queue) {
   const state = way.state !== "healthy" ? "down" : way.calls_per_second_10s > 0 || way.waiting ? "busy" : "idle";
   return h("div", { className: "arrow-label", "data-node": `${service.name} ${way.via}`, "data-state": state },
-    h("span", { className: "mono" }, way.via),
+    h("span", { className: "mono" }, wayName(way.via, queue)),
     h("span", { className: "number" }, state === "down" ? words.setAside : state === "idle" ? "" : perSecond(way.calls_per_second_10s)),
     h("span", { className: "number muted" }, way.waiting ? words.waiting(way.waiting) : state === "busy" ? quantiles(way) : ""));
 }
@@ -27,22 +27,35 @@ const replicaBox = ({ where, well, why, calls }) =>
   h("div", { className: "replica", "data-well": String(well), title: why || where },
     address(where, "mono"), h("span", { className: "number muted" }, well ? words.answered(calls) : words.down));
 
-const serviceRow = (service) =>
+const serviceRow = (service, queue) =>
   h("div", { className: "service-row" },
-    h("div", { className: "arrow-labels" }, ...service.ways.map((way) => wayLabel(service, way))),
+    h("div", { className: "arrow-labels" }, ...service.ways.map((way) => wayLabel(service, way, queue))),
     box(service.name, { className: "service", well: service.replicas.every(({ well }) => well) },
       h("strong", { className: "clip" }, words.services[service.name] ?? service.name), ...service.replicas.map(replicaBox)));
 
 const storeBox = ({ key, kind, names, address: where, well, why }) =>
   box(`store ${key}`, { well }, h("span", { className: "row" }, icon("store"), h("strong", {}, words.kinds[kind] ?? kind)), line([...names].map((name) => words.stores[name] ?? name).join(", ")), address(where), line(why, "why"));
 
-/** A system of others, by its address: "kafka" at "one:9092/orders". */
+/** A source or destination, by its name or address. */
 const endBox = (kind, { action, address: where, count, well, why }) =>
-  box(`${kind} ${action} ${where}`, { well }, h("strong", { className: "mono" }, where.match(/^\w+/)?.[0] ?? where), address(where), h("span", { className: "number hint" }, words[kind](count)), line(why, "why"));
+  box(`${kind} ${action} ${where}`, { well }, h("span", { className: "mono" }, ...jointed(where)), h("span", { className: "number hint" }, words[kind](count)), line(why, "why"));
+
+/** One action from left to right. Flows have rows of their own, so no arrow crosses another. */
+function flowRow(action, { sources, destinations }) {
+  const boxes = (kind, rows) => rows.filter((row) => row.action === action).map((row) => endBox(kind, row));
+  const from = boxes("taken", sources);
+  return h("div", { className: "flow-row" },
+    h("div", { className: "ends" }, ...(from.length ? from : [h("span", { className: "hint" }, texts.flows.callers)])), icon("arrow"),
+    box(`flow ${action}`, { className: "flow-node" }, h("strong", {}, action)), icon("arrow"),
+    h("div", { className: "ends" }, ...boxes("delivered", destinations)));
+}
+
+/** The transport `amqp` is the embedded queue unless RabbitMQ is configured. */
+const wayName = (via, queue) => (via === "amqp" && queue?.kind === "embedded" ? words.embeddedWay : via);
 
 function wayBox({ via, rate, well }, queue) {
   const held = via === "amqp" && queue ? [queue.depth !== undefined && words.waiting(queue.depth), queue.spooled && words.spooled(queue.spooled)].filter(Boolean).join(", ") : "";
-  return box(`way ${via}`, { well, className: "way-node" }, h("strong", { className: "mono" }, via), h("span", { className: "number muted" }, perSecond(rate)), held ? h("span", { className: "hint" }, held) : "");
+  return box(`way ${via}`, { well, className: "way-node" }, h("strong", { className: "mono" }, wayName(via, queue)), h("span", { className: "number muted" }, perSecond(rate)), held ? h("span", { className: "hint" }, held) : "");
 }
 
 /** A line, and dots that move along it while it is busy. */
@@ -58,9 +71,7 @@ function arrowsOf(model) {
   const out = model.ways.map(({ via, rate, well }) => ({ from: "broker", to: `way ${via}`, rate, well }));
   const on = model.services.flatMap(({ name, ways }) => ways.map((way) => ({ from: `way ${way.via}`, to: `${name} ${way.via}`, rate: way.calls_per_second_10s, well: way.state === "healthy" })));
   const kept = model.stores.flatMap(({ key, services, well }) => [...services].map((name) => ({ from: name, to: `store ${key}`, rate: 0, well })));
-  const taken = model.sources.map(({ action, address: where, well }) => ({ from: `taken ${action} ${where}`, to: "broker", rate: 0, well }));
-  const delivered = model.destinations.map(({ action, address: where, well }) => ({ from: action, to: `delivered ${action} ${where}`, rate: 0, well }));
-  return [...clients, ...taken, ...out, ...on, ...kept, ...delivered];
+  return [...clients, ...out, ...on, ...kept];
 }
 
 /** @returns {element, show(model), leave()} */
@@ -68,7 +79,8 @@ export function systemMap() {
   const wires = document.createElementNS(svg, "svg");
   wires.setAttribute("class", "wires");
   const columns = h("div", { className: "map-columns" });
-  const element = h("div", { className: "system-map", "aria-hidden": "true" }, wires, columns);
+  const flows = h("div", { className: "map-flows" });
+  const element = h("div", { className: "system-map", "aria-hidden": "true" }, wires, columns, flows);
   const paths = new Map();
   let arrows = [];
 
@@ -99,13 +111,16 @@ export function systemMap() {
     element,
     show(model) {
       arrows = arrowsOf(model);
+      const actions = [...new Set([...model.sources, ...model.destinations].map(({ action }) => action))].sort();
       const column = (className, ...content) => h("div", { className: `column ${className}` }, ...content);
       columns.replaceChildren(
-        column("clients", h("h3", {}, words.clients), ...model.listening.map(({ via, endpoint }) => box(`client ${via}`, {}, h("strong", { className: "mono" }, via), address(endpoint))), ...model.sources.map((each) => endBox("taken", each))),
+        column("clients", h("h3", {}, words.clients), ...model.listening.map(({ via, endpoint }) => box(`client ${via}`, {}, h("strong", { className: "mono" }, via), address(endpoint)))),
         column("brokers", h("h3", {}, words.broker), box("broker", { className: "broker" }, icon("send"), h("strong", { className: "big number" }, perSecond(model.rate)), line(words.up(model.uptime)), line(model.version))),
         column("transports", h("h3", {}, words.transports), ...model.ways.map((way) => wayBox(way, model.queue))),
-        column("services", h("h3", { className: "service-row" }, h("span", {}, words.figures), h("span", {}, words.servicesTitle)), ...model.services.map(serviceRow)),
-        column("stores", h("h3", {}, words.destinations), ...model.stores.map(storeBox), ...model.destinations.map((each) => endBox("delivered", each))));
+        column("services", h("h3", { className: "service-row" }, h("span", {}, words.figures), h("span", {}, words.servicesTitle)), ...model.services.filter(({ name }) => !actions.includes(name)).map((service) => serviceRow(service, model.queue))),
+        column("stores", h("h3", {}, words.destinations), ...model.stores.map(storeBox)));
+      flows.hidden = !actions.length;
+      flows.replaceChildren(h("h3", {}, texts.flows.title), ...actions.map((action) => flowRow(action, model)));
       draw();
     },
     leave: () => observer.disconnect(),

@@ -100,6 +100,7 @@ function flowProblems(sources, destinations, quotas) {
     ...inState(sources, "waiting").map(({ label, why }) => words.sourceWaiting(label, why)),
     ...sources.filter(({ loss }) => loss).map(({ label, loss }) => words.sourceLost(label, loss)),
     ...inState(destinations, "failing").map(({ action, address, why }) => words.destinationDown(action, address, why)),
+    ...inState([...sources, ...destinations], "paused").map(({ label, why }) => words.paused(label, why)),
     ...inState(destinations, "parked").filter(({ backlog }) => backlog).map(({ label, backlog, why }) => words.parked(label, backlog, why)),
     ...quotas.filter(({ full }) => full).map(({ action }) => words.quotaFull(action)),
   ];

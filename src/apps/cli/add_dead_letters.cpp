@@ -9,8 +9,9 @@ namespace {
 
 /// What the parser can't tell: an id or all of them, and a payload for one alone. Empty: nothing is wrong.
 std::string wrong_use(const DlqOptions& options) {
-  if (options.what != DlqOptions::What::list && options.id.empty() == !options.all)
-    return options.what == DlqOptions::What::show ? "give one id" : "give one id, or --all";
+  if (options.what == DlqOptions::What::list || options.what == DlqOptions::What::groups) return "";
+  if (!options.all && !options.reason.empty()) return "--reason is for --all";
+  if (options.id.empty() == !options.all) return options.what == DlqOptions::What::show ? "give one id" : "give one id, or --all";
   return options.all && !options.payload.empty() ? "--payload is for one id" : "";
 }
 
@@ -23,10 +24,10 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, DlqOptions& options, con
     }
     return dlq(commands.reached(), options);
   });
-  if (which != DlqOptions::What::list) {
-    command.add_option("id", options.id, "The message's id");
-    command.add_option("--action", options.action, "Only of this action (log, orders) or destination (orders@erp)");
-  }
+  if (which != DlqOptions::What::list && which != DlqOptions::What::groups) command.add_option("id", options.id, "The message's id");
+  command.add_option("--action", options.action, "Only of this action (log, orders) or destination (orders@erp)");
+  if (which != DlqOptions::What::show && which != DlqOptions::What::groups)
+    command.add_option("--reason", options.reason, "Only those with this reason, as `dlq groups` shows it");
   if (which == DlqOptions::What::replay || which == DlqOptions::What::discard) command.add_flag("--all", options.all, "All that are there now");
   if (which == DlqOptions::What::discard) command.add_flag("-y,--yes", options.yes, "Don't ask on a terminal");
   commands.add_target(command);
@@ -42,6 +43,7 @@ void add_dead_letters(Commands& commands) {
   auto& list = add_one(commands, parent, options, "list", "List them, newest first", DlqOptions::What::list);
   list.add_option("--limit", options.limit, "How many")->capture_default_str()->check(CLI::Range(1u, 500u));
   list.add_option("--cursor", options.cursor, "Go on where an earlier list ended, which said how");
+  add_one(commands, parent, options, "groups", "Count them by destination and reason", DlqOptions::What::groups);
   add_one(commands, parent, options, "show", "Show one with its payload and reason", DlqOptions::What::show)
       .add_flag("--payload-only", options.payload_only, "Print only the payload, unchanged, for editing and replay --payload");
   add_one(commands, parent, options, "replay", "Put one, or all, back into the queue", DlqOptions::What::replay)

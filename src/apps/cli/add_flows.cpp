@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <unistd.h>
-
 #include <boost/json/serialize.hpp>
 #include <iostream>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/exchange.hpp"
+#include "apps/cli/table.hpp"
 
 namespace flexi::apps::cli {
 
@@ -17,7 +16,7 @@ constexpr std::chrono::milliseconds kBacklogRequestTime(20'000);
 
 struct FlowArguments {
   std::string label{}, to{}, from{};
-  bool fresh = false, yes = false;
+  bool fresh = false, yes = false, new_ids = false;
 };
 
 int list_endpoints(const Target& target, const std::string& what, std::initializer_list<const char*> counts) {
@@ -31,6 +30,7 @@ int list_endpoints(const Target& target, const std::string& what, std::initializ
       const auto& row = element.as_object();
       std::cout << printable(text(row, "label")) << "  " << text(row, "state");
       for (auto* count : counts) std::cout << "  " << count << " " << text(row, count);
+      if (row.contains("position")) std::cout << "  position: " << printable(text(row, "position"));
       std::cout << (row.contains("because") ? "  " + printable(text(row, "because")) : "") << "\n";
     }
     if (rows.empty()) std::cerr << "no " << what << "\n";
@@ -63,12 +63,8 @@ int empty_backlog(const Target& target, const std::string& verb, const json::obj
 }
 
 int discard_parked(const Target& target, const FlowArguments& arguments) {
-  if (!arguments.yes && ::isatty(STDIN_FILENO)) {
-    std::cerr << "Permanently discard the backlog of " << arguments.label << "? [y/N] " << std::flush;
-    std::string answer;
-    std::getline(std::cin, answer);
-    if (answer != "y" && answer != "Y" && answer != "yes") return report(core::cancelled("nothing was discarded"));
-  }
+  if (!arguments.yes && !ask_yes_or_no("Permanently discard the backlog of " + arguments.label + "?", true))
+    return report(core::cancelled("nothing was discarded"));
   return empty_backlog(target, "discard", json::object{{"label", arguments.label}});
 }
 
@@ -79,6 +75,16 @@ int resume_waiting(const Target& target, const FlowArguments& arguments) {
   }
   HttpCall request{.method = "POST", .url = "/sources/resume"};
   request.body = json::serialize(json::object{{"label", arguments.label}, {"from", arguments.from}, {"fresh", arguments.fresh}});
+  return with_answer(target, std::move(request), [&](const Envelope& answer) {
+    std::cout << (target.json ? json::serialize(answer.body) : answer.message()) << "\n";
+    return exit_ok;
+  });
+}
+
+int reset_position(const Target& target, const FlowArguments& arguments) {
+  if (!arguments.yes && !ask_yes_or_no("Read " + arguments.label + " again from its beginning, for all destinations of its action?", false))
+    return report(core::cancelled("nothing was reset; --yes confirms"));
+  HttpCall request{.method = "POST", .url = "/sources/reset", .body = json::serialize(json::object{{"label", arguments.label}, {"new_ids", arguments.new_ids}})};
   return with_answer(target, std::move(request), [&](const Envelope& answer) {
     std::cout << (target.json ? json::serialize(answer.body) : answer.message()) << "\n";
     return exit_ok;
@@ -108,7 +114,7 @@ void add_backlog(Commands& commands, FlowArguments& arguments) {
 void add_sources(Commands& commands, FlowArguments& arguments) {
   auto& parent = commands.add(commands.app, "sources", "The sources that actions read", nullptr, kAsk);
   parent.require_subcommand(1);
-  commands.add_target(commands.add(parent, "list", "List the sources and their states", [&] {
+  commands.add_target(commands.add(parent, "list", "List the sources with their states and positions", [&] {
     return list_endpoints(commands.reached(), "sources", {"taken", "duplicates"});
   }));
   auto& resume = commands.add(parent, "resume", "Start a source that is waiting because it may replace a former one", [&] {
@@ -118,6 +124,11 @@ void add_sources(Commands& commands, FlowArguments& arguments) {
   resume.add_option("--from", arguments.from, "Continue at the position of this former source");
   resume.add_flag("--fresh", arguments.fresh, "Start as a new source");
   commands.add_target(resume);
+  auto& reset = commands.add(parent, "reset", "Read a source again from its beginning", [&] { return reset_position(commands.reached(), arguments); });
+  reset.add_option("label", arguments.label, "The source, as listed: orders@shop")->required();
+  reset.add_flag("--new-ids", arguments.new_ids, "Give its messages new ids, so that destinations that have them store them again");
+  reset.add_flag("-y,--yes", arguments.yes, "Don't ask; required without a terminal");
+  commands.add_target(reset);
 }
 
 }  // namespace

@@ -41,10 +41,11 @@ struct TailOptions {
 };
 
 struct DlqOptions {
-  enum class What { list, show, replay, discard } what = What::list;
+  enum class What { list, groups, show, replay, discard } what = What::list;
   std::string id{};
   std::string action{};  ///< of the letter, where those of several have its id
   std::string payload{};  ///< of a replay: a file with JSON that takes the place of the letter's; "-": standard input; empty: it stays
+  std::string reason{};   ///< selects the letters of a group
   bool payload_only = false;
   bool all = false;
   unsigned limit = 50;

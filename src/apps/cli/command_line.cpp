@@ -25,6 +25,8 @@ constexpr const char* kFooter =
     "  flexiconnect send mail to=you@example.com subject=Hi message=Hello\n"
     "  echo secret | flexiconnect send auth email=admin@example.com\n"
     "  flexiconnect tail --name event\n"
+    "  flexiconnect top                               the flows, live\n"
+    "  flexiconnect messages search --field order=17\n"
     "  flexiconnect dlq list\n"
     "  flexiconnect receipt 01931b7c-…                where that message is\n"
     "  flexiconnect copy nats://localhost/orders file:orders.jsonl\n"
@@ -94,7 +96,7 @@ int run_command_line(int argc, char** argv) {
   const bool all = std::any_of(argv, argv + argc, [](const char* argument) { return std::string_view(argument) == "--help-all"; });
   Commands commands(app);
   commands.flags.add_to(app, all ? "Settings" : "");
-  for (auto* add : {add_serving, add_requests, add_dead_letters, add_flows, add_users, add_copies, add_transfers, add_settings}) add(commands);
+  for (auto* add : {add_serving, add_requests, add_dead_letters, add_flow_control, add_messages, add_flows, add_users, add_copies, add_transfers, add_settings}) add(commands);
   app.add_flag_callback("--help-all", [&] {
     std::cout << app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::Normal);
     throw CLI::Success();

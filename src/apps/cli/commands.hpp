@@ -77,6 +77,8 @@ void add_serving(Commands& commands);
 void add_requests(Commands& commands);
 void add_dead_letters(Commands& commands);
 void add_flows(Commands& commands);
+void add_flow_control(Commands& commands);
+void add_messages(Commands& commands);
 void add_users(Commands& commands);
 void add_transfers(Commands& commands);
 void add_copies(Commands& commands);

@@ -7,6 +7,7 @@
 
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
+#include "apps/cli/table.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
 
@@ -75,11 +76,27 @@ int print_page(const Envelope& page, bool as_json) {
 
 /// Asked of people only: a script that says --all means it.
 bool confirmed(const DlqOptions& options) {
-  if (options.yes || options.what != DlqOptions::What::discard || !::isatty(STDIN_FILENO)) return true;
-  std::cerr << "Discard all failed messages" << (options.action.empty() ? "" : " of " + options.action) << " for good? [y/N] " << std::flush;
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer == "y" || answer == "Y" || answer == "yes";
+  if (options.yes || options.what != DlqOptions::What::discard) return true;
+  return ask_yes_or_no("Discard all failed messages" + (options.action.empty() ? "" : " of " + options.action) +
+                           (options.reason.empty() ? "" : " with this reason") + " for good?",
+                       true);
+}
+
+std::string filter_of(const DlqOptions& options) {
+  return (options.action.empty() ? "" : "&action=" + percent_encode(options.action)) +
+         (options.reason.empty() ? "" : "&reason=" + percent_encode(options.reason));
+}
+
+int print_groups(const Envelope& answer, bool as_json) {
+  const auto& groups = list(answer.body, "data");
+  if (answer.message() != "ok") std::cerr << "flexiconnect: " << answer.message() << "\n";
+  std::vector<std::vector<std::string>> rows{{"COUNT", "ACTION", "LAST", "REASON"}};
+  for (auto& group : groups)
+    rows.push_back({text(group.as_object(), "count"), text(group.as_object(), "action"), text(group.as_object(), "last_at"), text(group.as_object(), "reason")});
+  if (as_json) std::cout << json::serialize(groups) << "\n";
+  else if (groups.empty()) std::cerr << "no failed messages\n";
+  else std::cout << format_table(rows);
+  return exit_ok;
 }
 
 /// One sweep after the other, each as long as a request may take, until nothing of what is there now is left.
@@ -96,7 +113,7 @@ int dlq_all(const Target& target, const DlqOptions& options) {
     HttpCall request;
     request.method = replay ? "POST" : "DELETE";
     request.url = std::string("/dlq") + (replay ? "/replay" : "") + "?all=true" + (before.empty() ? "" : "&before=" + percent_encode(before));
-    if (!options.action.empty()) request.url += "&action=" + percent_encode(options.action);
+    request.url += filter_of(options);
     request.headers.push_back("X-Flexi-Timeout-Ms: " + std::to_string(kSweepTime.count()));
     request.timeout = kSweepTime + std::chrono::seconds(2);
     auto swept = exchange(target, request);
@@ -149,9 +166,12 @@ int dlq(const Target& target, const DlqOptions& options) {
       return with_answer(target, {.url = one("")}, [&](const Envelope& answer) { return print_letter(answer, target.json, options.payload_only); });
     case What::replay: return end_one(target, options, {.method = "POST", .url = one("/replay")});
     case What::discard: return end_one(target, options, {.method = "DELETE", .url = one("")});
+    case What::groups:
+      return with_answer(target, {.url = "/dlq/groups?" + filter_of(options)}, [&](const Envelope& answer) { return print_groups(answer, target.json); });
     case What::list: break;
   }
-  const auto url = "/dlq?limit=" + std::to_string(options.limit) + (options.cursor.empty() ? "" : "&cursor=" + percent_encode(options.cursor));
+  const auto url =
+      "/dlq?limit=" + std::to_string(options.limit) + filter_of(options) + (options.cursor.empty() ? "" : "&cursor=" + percent_encode(options.cursor));
   return with_answer(target, {.url = url}, [&](const Envelope& page) { return print_page(page, target.json); });
 }
 

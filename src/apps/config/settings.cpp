@@ -219,7 +219,12 @@ runtime::Problems Settings::validate() const {
   if (has_rabbitmq() && broker.max_payload_bytes > amqp.max_body_bytes)
     problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes: RabbitMQ's messages could not carry what was accepted"});
   append_problems(problems, "actions", services::broker::validate(actions));
-  append_problems(problems, "actions", check_endpoints(actions));
+  append_problems(problems, "actions", check_endpoints(actions, has_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
+  for (auto& [name, action] : actions) {
+    const auto path = "actions." + name + ".hook_max_body_bytes";
+    if (action.hook_max_body_bytes > http.max_buffered_bytes) problems.push_back({path, "must be at most http.max_buffered_bytes"});
+    if (has_rabbitmq() && 2 * action.hook_max_body_bytes > amqp.max_body_bytes) problems.push_back({path, "must be at most half of amqp.max_body_bytes"});
+  }
   for (auto& name : added_actions())
     if (actions.contains(name)) problems.push_back({"actions." + name, "is taken: an action of your own needs another name"});
   if (!has_rabbitmq() && (traits_of(role).broker || traits_of(role).listener))

@@ -113,30 +113,36 @@ std::string make_label(std::string_view action, std::string_view display) {
 /// The fields that depend on the URL alone.
 EndpointIdentity identity_of_url(const std::string& url) {
   const auto parsed = Endpoint::parse(url);
-  if (!parsed) return {.address = url, .base = url, .plain_display = url};
+  if (!parsed) return {.address = url, .base = url, .display = url, .plain_display = url};
   const auto& endpoint = parsed.value();
   const auto kind = endpoint_kind(endpoint);
   const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint, kind) + selecting_options(endpoint, kind);
   const bool has_query = !connector_of(endpoint) && !endpoint.options.empty();
-  return {.kind = kind, .address = has_query ? base + "?" + query_digest(endpoint) : base, .base = base, .plain_display = endpoint.name};
+  return {.kind = kind,
+          .address = has_query ? base + "?" + query_digest(endpoint) : base,
+          .base = base,
+          .display = endpoint.name,
+          .plain_display = endpoint.plain_name};
 }
 
 }  // namespace
 
-std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries) {
+std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries, Buffer buffer) {
   std::vector<EndpointIdentity> identities;
-  std::map<std::string, int> uses, unnamed_at;
+  std::map<std::string, int> uses, plain_uses, unnamed_at;
   for (auto& entry : entries) {
     auto& identity = identities.emplace_back(identity_of_url(entry.url));
     identity.name = entry.name;
-    identity.display = entry.name.empty() ? identity.plain_display : entry.name;
+    if (!entry.name.empty()) identity.display = entry.name;
     // Entries that differ only in what an address leaves out, such as the login or the consumer group, are told apart by their order.
     if (const int number = entry.name.empty() ? ++unnamed_at[identity.address] : 1; number > 1) identity.address += "#" + std::to_string(number);
-    ++uses[identity.display];
+    ++uses[identity.display], ++plain_uses[identity.plain_display];
   }
   for (auto& identity : identities) {
-    if (uses[identity.display] > 1) identity.display += "~" + digest_prefix(identity.address, kSuffixDigits);
-    identity.label = make_label(action, identity.display);
+    const auto suffix = "~" + digest_prefix(identity.address, kSuffixDigits);
+    const bool keeps_token = buffer == Buffer::rabbitmq && identity.name.empty() && identity.display != identity.plain_display;
+    if (uses[identity.display] > 1) identity.display += suffix;
+    identity.label = make_label(action, !keeps_token ? identity.display : identity.plain_display + (plain_uses[identity.plain_display] > 1 ? suffix : ""));
     identity.plain_label = make_label(action, identity.plain_display);
   }
   return identities;
@@ -149,7 +155,7 @@ std::string delivery_name(std::string_view action, const std::string& url) { ret
 std::vector<std::string> delivery_labels(const services::broker::CustomActions& actions) {
   std::vector<std::string> labels;
   for (auto& [name, action] : actions)
-    for (auto& identity : identities_of(name, action.to)) labels.push_back(std::move(identity.label));
+    for (auto& identity : identities_of(name, action.to, Buffer::rabbitmq)) labels.push_back(std::move(identity.label));
   return labels;
 }
 

@@ -13,8 +13,11 @@
 
 namespace flexi::apps {
 
+/// RabbitMQ's queues are named by labels, so there a label keeps the tokens in its address.
+enum class Buffer { journal, rabbitmq };
+
 /// One identity for each entry of an action's `from` or `to`, in the same order. No identity depends on that order.
-std::vector<core::EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries);
+std::vector<core::EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries, Buffer buffer = Buffer::journal);
 
 /// EndpointIdentity::address of a URL. Any other text, such as a name, is returned unchanged.
 std::string canonical_address(const std::string& url);
@@ -22,7 +25,7 @@ std::string canonical_address(const std::string& url);
 /// EndpointIdentity::plain_label of a URL: "orders@kafka://one:9092/orders".
 std::string delivery_name(std::string_view action, const std::string& url);
 
-/// The labels of all destinations of all actions.
+/// The labels of all destinations of all actions, for RabbitMQ.
 std::vector<std::string> delivery_labels(const services::broker::CustomActions& actions);
 
 }  // namespace flexi::apps

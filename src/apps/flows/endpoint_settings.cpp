@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/endpoint_settings.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/webhook_client.hpp"
 #include "connectors/file/file_names.hpp"
 #include "pipeline/shape.hpp"
 
@@ -17,7 +19,7 @@ namespace {
 /// "two:9092/orders" parses as an address, but has none of our schemes.
 bool starts_address(const std::string& text) {
   const auto endpoint = Endpoint::parse(text);
-  return text.find("://") != text.npos || text.starts_with("mailto:") || (endpoint && connector_of(endpoint.value()));
+  return text.find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") || (endpoint && connector_of(endpoint.value()));
 }
 
 /// The source that reads the destination's file under another name, or through a folder or pattern.
@@ -28,17 +30,51 @@ const NamedAddress* find_file_source(const std::vector<NamedAddress>& sources, c
   return nullptr;
 }
 
-void check_addresses(runtime::Problems& problems, const std::string& name, const services::broker::CustomActionOptions& action) {
+/// A key that would have no effect is refused.
+core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoint, Buffer buffer) {
+  const bool is_webhook = endpoint.scheme.starts_with("http");
+  const auto is_among = [](std::string_view key, std::initializer_list<std::string_view> keys) {
+    return std::ranges::count(keys, key.substr(0, key.find('.'))) > 0;
+  };
+  if (!entry.headers.empty() && !is_webhook) return core::invalid_argument("headers applies only to webhooks");
+  for (const auto& [key, value] : entry.settings) {
+    const bool paces_requests = is_among(key, {"timeout", "rate", "concurrency", "ordered", "batch"});
+    if (is_among(key, {"method", "secret_file", "oauth", "batch"}) && !is_webhook) return core::invalid_argument(key + " applies only to webhooks");
+    if (paces_requests && connector_of(endpoint)) return core::invalid_argument(key + " applies only to webhooks and services");
+    if ((paces_requests || is_among(key, {"retry"})) && buffer == Buffer::rabbitmq)
+      return core::invalid_argument(key + " applies only to the journal, and amqp.url makes RabbitMQ the buffer");
+  }
+  return core::ok();
+}
+
+core::Result<void> check_entry(const NamedAddress& entry, const services::broker::CustomActionOptions& action, Buffer buffer) {
+  FLEXI_TRY(check_destination(entry.url));
+  FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
+  const auto checked = [&]() -> core::Result<void> {
+    FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
+    FLEXI_TRY(check_keys(entry, endpoint, buffer));
+    if (options.when != action.when || options.shape != action.shape) {
+      FLEXI_TRY(pipeline::Shape::make(options.when, options.shape));
+    }
+    return endpoint.scheme.starts_with("http") ? check_webhook(entry.url, options) : core::ok();
+  }();
+  if (!checked) return core::invalid_argument((entry.name.empty() ? endpoint.name : entry.name) + ": " + checked.error().message);
+  return core::ok();
+}
+
+void check_addresses(runtime::Problems& problems, const std::string& name, const services::broker::CustomActionOptions& action, Buffer buffer) {
   std::set<std::string> used, unnamed_sources;
   for (auto& entry : action.from) {
     const auto address = canonical_address(entry.url);
-    if (auto source = open_source(entry.url); !source) problems.push_back({name + ".from", source.error().message});
+    if (!entry.headers.empty() || !entry.settings.empty())
+      problems.push_back({name + ".from", "has an entry with an unknown key: the keys are name, url and renamed_from"});
+    else if (auto source = open_source(entry.url); !source) problems.push_back({name + ".from", source.error().message});
     else if (entry.name.empty() && !unnamed_sources.insert(address.starts_with("file:") ? address : entry.url).second)
       problems.push_back({name + ".from", source.value().name + " is listed twice: remove one, or name them with { name = \"…\", url = \"…\" }"});
     else if (address != "file:-") used.insert(address);  // standard input is not standard output
   }
   for (auto& entry : action.to) {
-    if (auto checked = check_destination(entry.url); !checked) problems.push_back({name + ".to", checked.error().message});
+    if (auto checked = check_entry(entry, action, buffer); !checked) problems.push_back({name + ".to", checked.error().message});
     else if (!used.insert(canonical_address(entry.url)).second)
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
                                             " stands there twice, or is a source of the same action: its messages would go round and round"});
@@ -76,13 +112,13 @@ void join_hosts(std::vector<std::string>& urls) {
   for (auto& entry : entries) urls.push_back(std::move(entry.url));
 }
 
-runtime::Problems check_endpoints(const services::broker::CustomActions& actions) {
+runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer) {
   runtime::Problems problems;
   for (auto& [name, action] : actions) {
     if (auto shape = pipeline::Shape::make(action.when, action.shape); !shape) problems.push_back({name, shape.error().message});
     else if (action.has_own_consumer() && !(action.when + action.shape).empty())
       problems.push_back({name, "when and shape have no say where a consumer of your own reads the queue"});
-    check_addresses(problems, name, action);
+    check_addresses(problems, name, action, buffer);
   }
   return problems;
 }

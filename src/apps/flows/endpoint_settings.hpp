@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/flows/endpoint_names.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::apps {
@@ -13,7 +14,7 @@ void join_hosts(std::vector<runtime::NamedAddress>& entries);
 void join_hosts(std::vector<std::string>& urls);
 
 /// Every invalid `from`, `to`, `when` and `shape`, with its path below the table: "orders.to".
-runtime::Problems check_endpoints(const services::broker::CustomActions& actions);
+runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer = Buffer::journal);
 /// Valid addresses whose guarantees are weaker than users may expect.
 runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions);
 

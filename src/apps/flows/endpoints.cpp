@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/flows/service_address.hpp"
 #include "apps/server/events_source.hpp"
 #include "connectors/amqp/amqp.hpp"
 #include "connectors/cron/cron.hpp"
@@ -82,7 +83,9 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
   if (auto* connector = connector_of(endpoint); connector && connector->destination) return connector->destination(endpoint);
   if (core::scheme_of(endpoint.scheme + "://")) {
-    FLEXI_TRY(services::broker::parse_action_target(url));
+    FLEXI_TRY(const auto address, ServiceAddress::of(url));
+    const auto parsed = services::broker::parse_action_target(address.url);
+    if (!parsed) return core::invalid_argument(address.secrets.hide(parsed.error().message));
     return nullptr;
   }
   return endpoint.wrong("messages can't go there: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
@@ -106,10 +109,10 @@ Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, c
   return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);
 }
 
-Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
-                                             const services::broker::CustomActionOptions& options, runtime::Metrics& metrics) {
-  if (options.when.empty() && options.shape.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(options.when, options.shape));
+Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
+                                             const std::string& expression, runtime::Metrics& metrics) {
+  if (when.empty() && expression.empty()) return client;
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

@@ -42,7 +42,7 @@ core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& 
                                                              const drivers::wire::Process& process, pipeline::DestinationClientOptions options = {});
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
-core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
-                                                   const services::broker::CustomActionOptions& options, runtime::Metrics& metrics);
+core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
+                                                   const std::string& shape, runtime::Metrics& metrics);
 
 }  // namespace flexi::apps

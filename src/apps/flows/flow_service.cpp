@@ -2,6 +2,7 @@
 #include "apps/flows/flow_service.hpp"
 
 #include "apps/flows/flow_status.hpp"
+#include "apps/flows/message_api.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps {
@@ -58,6 +59,49 @@ Result<Reply> resume_source(Pipeline& pipeline, JsonObject& params, const CallCo
   return Reply{.message = "resumed"};
 }
 
+Result<Reply> reset_source(Pipeline& pipeline, JsonObject& params, const CallContext&) {
+  FLEXI_TRY(const auto label, params.required_string("label"));
+  FLEXI_TRY(const auto new_ids, params.boolean("new_ids"));
+  FLEXI_TRY(params.nothing_unknown());
+  FLEXI_TRY(pipeline.reset_source(label, new_ids.value_or(false)));
+  return Reply{.message = new_ids.value_or(false) ? "reset; its messages are read again under new ids"
+                                                  : "reset; its messages are read again under their ids, so a destination that still has an id skips it"};
+}
+
+/// @param change of the endpoints that the parameter `label` names
+Result<Reply> control_endpoints(JsonObject& params, const char* outcome, auto change) {
+  FLEXI_TRY(const auto name, params.required_string("label"));
+  FLEXI_TRY(params.nothing_unknown());
+  FLEXI_TRY(const auto labels, change(name));
+  runtime::JsonWriter json;
+  json.begin_array();
+  for (const auto& label : labels) json.value(label);
+  return Reply{.message = outcome, .data = json.end_array().take()};
+}
+
+Result<Reply> pause_flow(Pipeline& pipeline, JsonObject& params, const CallContext&) {
+  return control_endpoints(params, "paused", [&pipeline](auto& name) { return pipeline.set_paused(name, true); });
+}
+
+Result<Reply> resume_flow(Pipeline& pipeline, JsonObject& params, const CallContext&) {
+  return control_endpoints(params, "resumed", [&pipeline](auto& name) { return pipeline.set_paused(name, false); });
+}
+
+Result<Reply> retry_flow(Pipeline& pipeline, JsonObject& params, const CallContext&) {
+  return control_endpoints(params, "retrying", [&pipeline](auto& name) { return pipeline.retry_now(name); });
+}
+
+Result<Reply> read_monitor(const FlowMonitor& monitor, bool history, JsonObject& params) {
+  FLEXI_TRY(const auto action, history ? params.string("action") : std::optional<std::string>());
+  FLEXI_TRY(params.nothing_unknown());
+  return Reply{.message = "ok", .data = history ? monitor.history_json(action.value_or("")) : monitor.overview_json()};
+}
+
+template <auto operation>
+Result<Reply> without_deadline(Pipeline& pipeline, JsonObject& params, const CallContext&) {
+  return operation(pipeline, params);
+}
+
 struct FlowOperation {
   std::string_view action;
   Result<Reply> (*run)(Pipeline& pipeline, JsonObject& params, const CallContext& context);
@@ -67,24 +111,36 @@ constexpr FlowOperation kFlowOperations[] = {
     {"backlogs.reassign", reassign_backlog},
     {"backlogs.discard", discard_backlog},
     {"sources.list", list_sources},
-    {"sources.resume", resume_source}};
+    {"sources.resume", resume_source},
+    {"sources.reset", reset_source},
+    {"flows.pause", pause_flow},
+    {"flows.resume", resume_flow},
+    {"flows.retry", retry_flow},
+    {"flows.search", without_deadline<search_messages>},
+    {"flows.message", without_deadline<show_message>},
+    {"flows.replay", without_deadline<replay_messages>}};
 
-Result<Reply> run_flow_operation(Pipeline& pipeline, const core::Request& request, const CallContext& context) {
-  for (auto& operation : kFlowOperations) {
-    if (operation.action != request.action) continue;
-    const auto* json = request.payload.get_if<core::Json>();
-    if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
-    FLEXI_TRY(auto params, JsonObject::parse(json->text));
-    return operation.run(pipeline, params, context);
-  }
+Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const core::Request& request, const CallContext& context) {
+  const auto* json = request.payload.get_if<core::Json>();
+  if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
+  FLEXI_TRY(auto params, JsonObject::parse(json->text));
+  if (request.action == "flows.list" || request.action == "flows.history") return read_monitor(monitor, request.action == "flows.history", params);
+  for (auto& operation : kFlowOperations)
+    if (operation.action == request.action) return operation.run(pipeline, params, context);
   return core::unimplemented("no action " + request.action + " here");
 }
 
 }  // namespace
 
 core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallContext context) {
-  auto& pool = request.action.ends_with(".list") ? queries_ : changes_;
-  return pool.run([this, request = std::move(request), context] { return run_flow_operation(pipeline_, request, context); }, context);
+  const bool only_reads = request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
+  auto& pool = request.action == "flows.search" ? searches_ : only_reads ? queries_ : changes_;
+  auto operation = [this, request = std::move(request), context]() -> Result<Reply> {
+    if (buffer_ == Buffer::rabbitmq && request.action == "flows.search")
+      return core::conflict("RabbitMQ holds the messages of flows, and only the journal can be searched");
+    return run_flow_operation(pipeline_, monitor_, request, context);
+  };
+  return pool.run(std::move(operation), context);
 }
 
 core::awaitable<Result<core::DeadLetterPage>> FlowService::list(unsigned limit, std::string cursor, CallContext context) {

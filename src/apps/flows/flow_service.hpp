@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "apps/flows/endpoint_names.hpp"
+#include "apps/flows/flow_monitor.hpp"
 #include "core/dead_letters.hpp"
 #include "core/handler.hpp"
 #include "core/ledger.hpp"
@@ -11,12 +13,12 @@
 namespace flexi::apps {
 
 /// Adapts the pipeline's blocking calls to the administrative ports.
-/// Lifetime/threads: any thread. The pipeline outlives it; the destructor waits for running calls
+/// Lifetime/threads: any thread. The pipeline and the monitor outlive it; the destructor waits for running calls
 class FlowService final : public core::Handler, public core::DeadLetters, public core::ReceiptSource, public core::LedgerSource {
  public:
-  explicit FlowService(pipeline::Pipeline& pipeline) : pipeline_(pipeline) {}
+  FlowService(pipeline::Pipeline& pipeline, const FlowMonitor& monitor, Buffer buffer) : pipeline_(pipeline), monitor_(monitor), buffer_(buffer) {}
 
-  /// Serves backlogs.list, backlogs.reassign, backlogs.discard, sources.list and sources.resume (schemas/openapi.yaml).
+  /// Serves backlogs.*, sources.* and flows.* (schemas/openapi.yaml).
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
 
   core::awaitable<core::Result<core::DeadLetterPage>> list(unsigned limit, std::string cursor, core::CallContext context) override;
@@ -33,8 +35,11 @@ class FlowService final : public core::Handler, public core::DeadLetters, public
 
  private:
   pipeline::Pipeline& pipeline_;
-  // Separate, so that moving a large backlog does not occupy the threads that look up receipts.
+  const FlowMonitor& monitor_;
+  const Buffer buffer_;
+  // Separate, so that moving a large backlog or searching does not occupy the threads that look up receipts.
   runtime::BlockingPool queries_{{.name = "the journal", .threads = 2}}, changes_{{.name = "the journal", .threads = 1}};
+  runtime::BlockingPool searches_{{.name = "the journal", .threads = 2}};
 };
 
 }  // namespace flexi::apps

@@ -4,18 +4,32 @@
 #include <algorithm>
 
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/webhook_client.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/references.hpp"
 
 namespace flexi::apps {
 
 using core::Result;
 using queues::embedded::QueueOptions;
 using services::broker::CustomActionOptions;
+using services::broker::DestinationOptions;
 
 namespace {
 
 /// An ordered destination is probed with a single batch, so frequent retries cost little and its backlog resumes soon.
 constexpr std::chrono::milliseconds kFirstOrderedRetry{200}, kLongestOrderedRetry{2000};
+
+constexpr std::chrono::milliseconds kWebhookRetryPeriod = std::chrono::days(3);
+
+/// A number of attempts rather than a deadline, so that time in which the destination is paused or unreachable does not count.
+std::int64_t attempts_lasting(std::chrono::milliseconds period, const runtime::policies::Backoff& backoff) {
+  const auto shortest_delay = [&backoff](std::int64_t failures) { return std::max(backoff.delay(failures, 0), std::chrono::milliseconds(1)); };
+  constexpr std::int64_t kGrowingAttempts = 64;
+  for (std::int64_t failures = 1; failures < kGrowingAttempts; ++failures)
+    if ((period -= shortest_delay(failures)).count() <= 0) return failures + 1;
+  return kGrowingAttempts + period / shortest_delay(kGrowingAttempts) + 1;
+}
 
 pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& own, const QueueOptions& queue, const pipeline::DestinationSpec& destination) {
   pipeline::RetryPolicy policy{{queue.retry_delay, queue.max_retry_delay, queue.retry_factor, queue.retry_jitter}, queue.max_attempts};
@@ -28,7 +42,25 @@ pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& o
   if (own.attempts > 0) policy.max_attempts = own.attempts;
   if (own.first.count() > 0) backoff.first = own.first, backoff.longest = std::max(queue.max_retry_delay, own.first);
   if (own.longest.count() > 0) backoff.longest = own.longest, backoff.first = std::min(backoff.first, own.longest);
+  if (destination.identity.kind == "http" && destination.requests && own.attempts == 0 && queue.max_attempts == QueueOptions().max_attempts)
+    policy.max_attempts = attempts_lasting(kWebhookRetryPeriod, backoff);
   return policy;
+}
+
+void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endpoint) {
+  using Position = connectors::Connector::Position;
+  using Reset = pipeline::SourceSpec::Reset;
+  const auto& connector = *connector_of(endpoint);
+  const auto option = std::ranges::find(endpoint.options, "group", [](auto& each) { return each.first; });
+  const auto group = option == endpoint.options.end() ? "" : option->second;
+  const bool is_pipe = endpoint.scheme == "file" && !file_path_of(spec.settings);
+  if (connector.position == Position::checkpoint && !is_pipe) spec.reset = Reset::checkpoint;
+  if (connector.position == Position::reader_group && group.empty()) spec.reset = Reset::reader;
+  spec.describe_position = [&connector, group, is_pipe](const std::string& checkpoint, const std::string& reader) {
+    auto text = connector.describe_checkpoint && !is_pipe ? connector.describe_checkpoint(checkpoint) : "";
+    if (text.empty() && connector.position == Position::reader_group) text = "that of the consumer group " + (group.empty() ? reader : group);
+    return text;
+  };
 }
 
 Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity, const std::string& reader) {
@@ -39,12 +71,16 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
     FLEXI_TRY(auto opened, open_source(url, name));
     return std::move(opened.source);
   };
-  return pipeline::SourceSpec{std::move(identity),
-                              canonical_address(entry.renamed_from),
-                              entry.url,
-                              std::move(checked.id_field),
-                              [reader](const std::string& action) { return reader + "-" + action; },
-                              open};
+  pipeline::SourceSpec spec{std::move(identity),
+                            canonical_address(entry.renamed_from),
+                            entry.url,
+                            std::move(checked.id_field),
+                            [reader](const std::string& action) { return reader + "-" + action; },
+                            open};
+  FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(entry.url));
+  describe_position(spec, endpoint);
+  FLEXI_TRY(spec.settings, runtime::expand_address(entry.url));  // a changed secret restarts it too
+  return spec;
 }
 
 }  // namespace
@@ -63,10 +99,11 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
           .max_kept_ids = queue.max_kept_ids};
 }
 
-Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const std::string& url, const CustomActionOptions& options) {
+Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const DestinationOptions& options) {
+  const auto& url = entry.url;
   const auto& label = spec.identity.label;
   std::erase_if(opened_, [](auto& entry) { return entry.second.ordered.expired() && entry.second.requests.expired(); });
-  auto& opened = opened_[label + "\n" + url + "\n" + options.secret_file + (options.public_only ? "\npublic" : "")];
+  auto& opened = opened_[label + "\n" + connection_key(entry, options)];
   spec.ordered = opened.ordered.lock();
   spec.requests = opened.requests.lock();
   if (spec.ordered || spec.requests) return core::ok();
@@ -86,6 +123,20 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const std::string&
   return core::ok();
 }
 
+Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
+                                                              const CustomActionOptions& inherited) {
+  FLEXI_TRY(const auto options, DestinationOptions::of(entry, inherited));
+  pipeline::DestinationSpec spec{.identity = std::move(identity), .renamed_from = canonical_address(entry.renamed_from)};
+  // A listener, and the client of a `url`, apply `when` and `shape` themselves.
+  if (!ports_.queue && !entry.url.empty() && !(options.when.empty() && options.shape.empty())) {
+    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, std::bind_front(ports_.warn, action)));
+  }
+  FLEXI_TRY(open(spec, entry, options));
+  spec.retry = retry_policy(options.retry, defaults_, spec);
+  spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
+  return spec;
+}
+
 Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const CustomActionOptions& options) {
   pipeline::FlowSpec flow{.action = action,
                           .renamed_from = options.renamed_from,
@@ -96,22 +147,15 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     flow.sources.push_back(std::move(source));
   }
 
-  // A listener, and the client of a `url`, apply `when` and `shape` themselves.
-  std::shared_ptr<const pipeline::Shape> shape;
-  if (!flow.write_through && !(options.when.empty() && options.shape.empty())) {
-    FLEXI_TRY(shape, pipeline::Shape::make(options.when, options.shape, std::bind_front(ports_.warn, action)));
-  }
-  for (std::size_t i = 0; auto& identity : identities_of(action, options.to)) {
-    const auto& entry = options.to[i++];
-    flow.destinations.push_back({.identity = std::move(identity), .renamed_from = canonical_address(entry.renamed_from), .shape = shape});
-    if (const auto opened = open(flow.destinations.back(), entry.url, options); !opened)
-      return core::invalid_argument("actions." + action + ".to: " + opened.error().message, opened.error().detail);
+  for (std::size_t i = 0; auto& identity : identities_of(action, options.to, flow.write_through ? Buffer::rabbitmq : Buffer::journal)) {
+    auto destination = make_destination(action, std::move(identity), options.to[i++], options);
+    if (!destination) return core::invalid_argument("actions." + action + ".to: " + destination.error().message, destination.error().detail);
+    flow.destinations.push_back(std::move(destination).value());
   }
   if (options.to.empty()) {
-    flow.destinations.push_back({.identity = {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}});
-    FLEXI_TRY(open(flow.destinations.back(), "", options));
+    FLEXI_TRY(auto service, make_destination(action, {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}, {}, options));
+    flow.destinations.push_back(std::move(service));
   }
-  for (auto& destination : flow.destinations) destination.retry = retry_policy(options.retry, defaults_, destination);
   return flow;
 }
 

@@ -15,7 +15,7 @@ namespace flexi::apps {
 
 /// Makes the client of a webhook or service in an action's `to`: AllTransports::connect_destination.
 using ConnectDestination =
-    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::CustomActionOptions& action)>;
+    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::DestinationOptions& options)>;
 
 pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
 
@@ -30,6 +30,7 @@ class FlowSpecs {
     /// Makes the publisher of one queue, where RabbitMQ is the buffer. Null: the journal is.
     std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
     std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
+    bool pauses_when_gone = true;                                                       ///< RequestPolicy::pauses_when_gone
   };
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 
@@ -40,8 +41,10 @@ class FlowSpecs {
     std::weak_ptr<core::Destination> ordered;
     std::weak_ptr<pipeline::RequestTarget> requests;
   };
-  /// @param url empty: the action's service
-  core::Result<void> open(pipeline::DestinationSpec& spec, const std::string& url, const services::broker::CustomActionOptions& options);
+  /// @param entry without a URL: the action's service
+  core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
+                                                           const services::broker::CustomActionOptions& inherited);
+  core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const services::broker::DestinationOptions& options);
 
   const Ports ports_;
   const queues::embedded::QueueOptions defaults_;

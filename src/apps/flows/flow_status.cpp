@@ -26,6 +26,7 @@ const char* source_state_name(pipeline::SourceStatus::State state) {
     case State::failing: return "failing";
     case State::ended: return "ended";
     case State::waiting: return "waiting";
+    case State::paused: return "paused";
     case State::reading: break;
   }
   return "read";
@@ -33,32 +34,43 @@ const char* source_state_name(pipeline::SourceStatus::State state) {
 
 }  // namespace
 
+void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source) {
+  json.field("action", source.action).field("source", source.source).field("label", source.label);
+  json.field("taken", source.committed).field("duplicates", source.duplicates).field("state", source_state_name(source.state));
+  if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
+  if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
+  if (!source.position.empty()) json.field("position", source.position);
+  if (source.lag) json.field("lag", *source.lag);
+  else if (source.total > 0) json.field("lag_bytes", source.total - std::min(source.done, source.total));
+}
+
+bool is_shown(const pipeline::DestinationStatus& row) { return !row.parked || row.counts.pending + row.counts.delayed + row.counts.dead > 0; }
+
+void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatus& row) {
+  const auto& counts = row.counts;
+  json.field("action", row.action).field("destination", row.destination).field("label", row.label).field("delivered", row.delivered);
+  json.field("pending", counts.pending).field("delayed", counts.delayed).field("dead_letters", counts.dead);
+  if (row.parked) json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
+  else if (!row.paused.empty()) json.field("state", "paused").field("because", row.paused);
+  else if (!row.failure.empty()) json.field("state", "failing").field("because", without_address(row.failure, row.destination));
+  else json.field("state", "ok");
+  if (!row.last_error.empty())
+    json.field("last_error", without_address(row.last_error, row.destination)).field("last_error_at", core::to_rfc3339(row.last_error_at));
+  if (row.held_until != core::Timestamp{}) json.field("held_until", core::to_rfc3339(row.held_until));
+}
+
 std::string sources_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();
-  for (auto& source : status.sources) {
-    json.begin_object().field("action", source.action).field("source", source.source).field("label", source.label);
-    json.field("taken", source.committed).field("duplicates", source.duplicates).field("state", source_state_name(source.state));
-    if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
-    if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
-    json.end_object();
-  }
+  for (auto& source : status.sources) write_source_fields(json.begin_object(), source), json.end_object();
   return json.end_array().take();
 }
 
 std::string destinations_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();
-  for (auto& row : status.destinations) {
-    const auto& counts = row.counts;
-    if (row.parked && counts.pending + counts.delayed + counts.dead == 0) continue;
-    json.begin_object().field("action", row.action).field("destination", row.destination).field("label", row.label).field("delivered", row.delivered);
-    json.field("pending", counts.pending).field("delayed", counts.delayed).field("dead_letters", counts.dead);
-    if (row.parked) json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
-    else if (!row.failure.empty()) json.field("state", "failing").field("because", without_address(row.failure, row.destination));
-    else json.field("state", "ok");
-    json.end_object();
-  }
+  for (auto& row : status.destinations)
+    if (is_shown(row)) write_destination_fields(json.begin_object(), row), json.end_object();
   return json.end_array().take();
 }
 

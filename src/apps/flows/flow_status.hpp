@@ -7,11 +7,16 @@
 #include <string>
 
 #include "pipeline/status.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::apps {
 
+void write_source_fields(runtime::JsonWriter& json, const pipeline::SourceStatus& source);
+void write_destination_fields(runtime::JsonWriter& json, const pipeline::DestinationStatus& row);
+/// False for a former destination that holds no messages.
+bool is_shown(const pipeline::DestinationStatus& row);
+
 std::string sources_json(const pipeline::Status& status);
-/// Omits former destinations that hold no messages.
 std::string destinations_json(const pipeline::Status& status);
 std::string quotas_json(const pipeline::Status& status, std::int64_t max_messages, std::int64_t max_bytes);
 

@@ -2,6 +2,7 @@
 #include "apps/server/actions.hpp"
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -62,7 +63,8 @@ Result<void> Actions::open_flows(const Settings& settings, core::Journal& journa
   if (queueing_->rabbitmq()) ports.queue = [this](const std::string& label) { return queueing_->destination(label, process_.shards.executor(0)); };
   FLEXI_TRY(flows_, Flows::open(journal, settings, std::move(ports), process_));
 
-  const std::vector<std::reference_wrapper<core::DeadLetters>> places{*queueing_->dead_letters(), flow_service_.emplace(flows_->pipeline())};
+  flow_service_.emplace(flows_->pipeline(), monitor_, queueing_->rabbitmq() ? Buffer::rabbitmq : Buffer::journal);
+  const std::vector<std::reference_wrapper<core::DeadLetters>> places{*queueing_->dead_letters(), *flow_service_};
   if (embedded_queue_) {
     letters_.emplace(places, services::listener::JoinedDeadLetters::Order::newest_first);
     embedded_queue_->include_in_gauges([this] { return gauges_of(flows_->pipeline().status()); });
@@ -75,7 +77,18 @@ Result<void> Actions::open_flows(const Settings& settings, core::Journal& journa
 }
 
 void Actions::start() {
+  monitor_.sample();  // before the sources add to the counts
   if (flows_) flows_->pipeline().start_sources();
+  asio::post(scope_.executor(), [this] { scope_.spawn(sample_flows()); });
+}
+
+core::awaitable<void> Actions::sample_flows() {
+  while (!stopping_) {
+    sample_tick_.expires_after(FlowMonitor::kInterval);
+    boost::system::error_code ignored;
+    co_await sample_tick_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
+    monitor_.sample();
+  }
 }
 
 pipeline::Status Actions::status() const {
@@ -102,6 +115,11 @@ std::vector<services::broker::BrokerAction> Actions::broker_actions() const {
     route.ack = "accepted";  // a destination may be down, so a caller waits for it only on request
     actions.push_back({.name = name, .ways = {{core::Via::amqp, publisher ? *publisher : *flows_}}, .options = std::move(route)});
   }
+  // As JSON, a byte of a hook's body takes at most six. HTTP has already checked the body's own limit.
+  constexpr std::size_t kEnvelopeBytes = 64 << 10;
+  for (auto& action : actions)
+    if (const auto body = now().options.at(action.name).hook_max_body_bytes; body > 0)
+      action.max_payload_bytes = 6 * static_cast<std::size_t>(body) + kEnvelopeBytes;
   return actions;
 }
 
@@ -177,6 +195,7 @@ core::awaitable<void> Actions::stop_flows(const StopTime& time) {
 core::awaitable<void> Actions::stop(const StopTime& time) {
   stopping_ = true;
   tick_.cancel();
+  sample_tick_.cancel();
   co_await scope_.join();
   if (set_) co_await set_->stop(time);
 }

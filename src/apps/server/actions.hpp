@@ -32,7 +32,7 @@ class Actions {
   };
   /// Callers and sources bring messages only to a process whose storage has a journal; others only deliver them.
   core::Result<void> open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage);
-  /// Reads the sources.
+  /// Reads the sources, and samples the flows.
   void start();
   /// Requires a journal.
   FlowService& flow_service() { return *flow_service_; }
@@ -77,6 +77,7 @@ class Actions {
   core::Result<std::unique_ptr<Set>> make(services::broker::CustomActions options, const Set* before);
   core::Result<void> open_flows(const Settings& settings, core::Journal& journal);
   core::awaitable<void> end_retired();
+  core::awaitable<void> sample_flows();
 
   Process& process_;
   Connect connect_;
@@ -88,10 +89,11 @@ class Actions {
   std::unique_ptr<Set> set_;
   std::vector<Retired> retired_;
   std::unique_ptr<Flows> flows_;
+  FlowMonitor monitor_{[this] { return status(); }, process_.metrics};
   std::optional<FlowService> flow_service_;
   std::optional<services::listener::JoinedDeadLetters> letters_;
   runtime::TaskScope scope_;
-  boost::asio::steady_timer tick_;
+  boost::asio::steady_timer tick_, sample_tick_{tick_.get_executor()};
   bool stopping_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include <array>
 #include <filesystem>
 
+#include "runtime/config/references.hpp"
 #include "services/alerts/alert_form.hpp"
 
 namespace flexi::apps {
@@ -43,10 +44,17 @@ Alerting::Alerting(const Settings& settings, core::Handler& system, Process& pro
       service_(settings.alerts, host_, system, process.shards.executor(0), process.log) {}
 
 Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, core::DeadLetters* letters) {
-  const auto fill = [this] {
+  std::multimap<std::string, std::string> hosts;
+  for (const auto& [name, action] : settings_.actions)
+    for (const auto& entries : {runtime::unnamed_addresses(action.url), action.to})
+      for (const auto& entry : entries)
+        if (const auto endpoint = drivers::Endpoint::parse(entry.url); endpoint && !endpoint.value().hosts.empty())
+          hosts.emplace(name, endpoint.value().hosts.front());
+  const auto fill = [this, hosts] {
     return alerts::Fill{.max_messages = settings_.queue.max_messages,
                         .max_bytes = settings_.queue.max_bytes,
-                        .disk = settings_.embeds() ? fill_of(settings_.data_dir) : 0};
+                        .disk = settings_.embeds() ? fill_of(settings_.data_dir) : 0,
+                        .hosts = hosts};
   };
   alerts::AlertPorts ports{.system = system_, .letters = letters, .fill = fill, .log = process_.log};
   for (auto& url : settings_.alerts.to) {
@@ -62,11 +70,13 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
     const drivers::wire::Process process{process_.metrics, process_.readiness, process_.log, process_.shards};
     auto client = open_destination(url, "alerts", connect, process, {.wait_for_outages = false});
     if (!client) return core::invalid_argument("alerts.to: " + client.error().message, client.error().detail);
-    const auto form = alerts::form_of(settings_.alerts.form, url);
+    const auto form = alerts::form_of(settings_.alerts.form, runtime::expand_address(url).value());
     auto write = [this, form](const alerts::Alert& alert) { return request_of(alert, "alerts", core::Json{alerts::payload_of(alert, host_, form)}); };
     // Of the address the host alone: whoever knows the path of such a URL may write there.
     const auto endpoint = drivers::Endpoint::parse(url).value();
-    ports.recipients.push_back({endpoint.scheme + "://" + (endpoint.hosts.empty() ? endpoint.path : endpoint.hosts.front()), write, *client.value()});
+    ports.recipients.push_back({runtime::has_references(url) ? endpoint.name
+                                                             : endpoint.scheme + "://" + (endpoint.hosts.empty() ? endpoint.path : endpoint.hosts.front()),
+                                write, *client.value()});
     clients_.push_back(std::move(client).value());
   }
   service_.start(std::move(ports));

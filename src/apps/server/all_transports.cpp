@@ -3,6 +3,8 @@
 
 #include <array>
 
+#include "apps/flows/service_address.hpp"
+#include "apps/flows/webhook_client.hpp"
 #include "apps/server/services.hpp"
 #include "core/random.hpp"
 #include "runtime/text/hex.hpp"
@@ -100,17 +102,23 @@ Result<std::unique_ptr<core::Client>> AllTransports::connect_foreign(const std::
   return http::connect_foreign(settings_.http_client, view_of({}), endpoint, std::move(trust));
 }
 
-Result<std::unique_ptr<core::Client>> AllTransports::connect_destination(const std::string& endpoint, const services::broker::CustomActionOptions& action) {
-  const auto scheme = core::scheme_of(endpoint);
-  if (!scheme || scheme->via != core::Via::http) return connect_foreign(endpoint);
-  FLEXI_TRY(auto trust, trust_in(*scheme, {}));
-  return http::connect_webhook(settings_.http_client, view_of({}), endpoint, {action.secret_file, action.public_only}, std::move(trust));
+Result<std::unique_ptr<core::Client>> AllTransports::connect_destination(const std::string& endpoint, const services::broker::DestinationOptions& options) {
+  FLEXI_TRY(const auto address, ServiceAddress::of(endpoint));
+  const auto scheme = core::scheme_of(address.url);
+  if (!scheme || scheme->via != core::Via::http) return connect_foreign(address.url);
+  return make_webhook_client(endpoint, options, [this](const std::string& url, auto& webhook, bool listed) -> Result<std::unique_ptr<core::Client>> {
+    FLEXI_TRY(auto trust, trust_in(*core::scheme_of(url), {}));
+    return http::connect_webhook(settings_.http_client, view_of({.admin_token = {}, .process_key = {}, .listed = listed}), url, webhook, std::move(trust));
+  });
 }
 
 Result<void> AllTransports::take_hooks(const services::broker::CustomActions& actions) {
   std::vector<http::HookOptions> all;
-  for (auto& [name, action] : actions)
-    if (!action.hook.empty()) all.push_back({name, action.hook, action.hook_secret_file});
+  for (auto& [name, action] : actions) {
+    const auto& hmac = action.hook_hmac;
+    const http::HmacScheme scheme{hmac.header, hmac.prefix, hmac.id_header, hmac.algorithm, hmac.encoding};
+    if (!action.hook.empty()) all.push_back({name, action.hook, action.hook_secret_file, scheme, static_cast<std::size_t>(action.hook_max_body_bytes)});
+  }
   return hooks_->replace(all);
 }
 

@@ -48,7 +48,7 @@ class AllTransports {
   /// A client of a service that is not ours, which never sees the administrator's token: by HTTP its one URL.
   core::Result<std::unique_ptr<core::Client>> connect_foreign(const std::string& endpoint);
   /// … of an entry of an action's `to`: a web address gets the message itself.
-  core::Result<std::unique_ptr<core::Client>> connect_destination(const std::string& endpoint, const services::broker::CustomActionOptions& action);
+  core::Result<std::unique_ptr<core::Client>> connect_destination(const std::string& endpoint, const services::broker::DestinationOptions& options);
   /// Which actions take webhooks of others from now on.
   core::Result<void> take_hooks(const services::broker::CustomActions& actions);
   /// Every listener that the settings name, HTTP's first.

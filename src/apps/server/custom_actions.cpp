@@ -57,7 +57,7 @@ Result<std::unique_ptr<CustomServices>> CustomServices::open(const services::bro
       }
       auto client = connect(target.endpoint);
       if (!client) return core::invalid_argument("actions." + name + ".url: " + client.error().message, client.error().detail);
-      FLEXI_TRY(auto behind, shaped(std::move(client).value(), name, options, metrics));
+      FLEXI_TRY(auto behind, shaped(std::move(client).value(), name, options.when, options.shape, metrics));
       service->clients.emplace_back(target.via, std::move(behind));
     }
     if (service->clients.size() > 1) {

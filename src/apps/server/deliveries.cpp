@@ -5,6 +5,7 @@
 #include <chrono>
 #include <mutex>
 
+#include "apps/flows/webhook_client.hpp"
 #include "runtime/policies/fallback.hpp"
 
 namespace flexi::apps {
@@ -35,9 +36,14 @@ class Deliveries::Watched final : public core::Client {
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
     auto result = co_await client_->handle(std::move(request), std::move(context));
+    const int status = result ? 0 : result.error().status;
+    // RabbitMQ's retry queues count attempts, so what is an outage of the whole webhook must be no attempt.
+    if (status == 401 || status == 403 || status == 410 || status == 502) result.error().kind = core::ErrorKind::unavailable, result.error().declined = true;
+    const bool is_failing =
+        !result && (core::is_transient(result.error().kind) || result.error().kind == core::ErrorKind::internal || status == 404 || status == 405);
     std::lock_guard lock(mutex_);
     delivered_ += result.has_value();
-    failure_ = !result && result.error().kind == core::ErrorKind::unavailable ? result.error().message : "";
+    failure_ = is_failing ? result.error().message : "";
     if (!failure_.empty()) failed_at_ = std::chrono::steady_clock::now();
     co_return result;
   }
@@ -73,13 +79,15 @@ Deliveries::~Deliveries() = default;
 Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect, Process& process,
                                                      Queueing& queueing, const Deliveries* before) {
   std::unique_ptr<Deliveries> all(new Deliveries);
-  for (const auto& [name, options] : actions) {
-    const auto connect_service = [&connect, &options = options](const std::string& endpoint) { return connect(endpoint, options); };
+  for (const auto& [name, action] : actions) {
     std::vector<std::string> labels;
-    for (const auto& identity : identities_of(name, options.to)) {
-      const auto& url = options.to[labels.size()].url;
+    for (const auto& identity : identities_of(name, action.to, Buffer::rabbitmq)) {
+      const auto& entry = action.to[labels.size()];
+      const auto& url = entry.url;
+      FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
+      const auto connect_service = [&connect, &options](const std::string& endpoint) { return connect(endpoint, options); };
       labels.push_back(identity.label);
-      const auto settings = url + "\n" + options.when + "\n" + options.shape + "\n" + options.secret_file + (options.public_only ? "\npublic" : "");
+      const auto settings = options.when + "\n" + options.shape + "\n" + connection_key(entry, options);
       auto& destination = all->destinations_.emplace_back(Destination{name, identity, settings});
       for (const auto& former : before ? std::span(before->destinations_) : std::span<const Destination>())
         if (former.identity == identity && former.settings == settings) destination = former;
@@ -89,7 +97,7 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
       if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value());
       destination.watched = watched.get();
-      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options, process.metrics));
+      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options.when, options.shape, process.metrics));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }

@@ -254,7 +254,7 @@ class Running {
     parts.administration.push_back({"lab.", *lab_});
     parts.administration.push_back({"receipts.", messages_.receipts()});
     parts.administration.push_back({"ledger.", messages_.ledger()});
-    for (const auto* prefix : {"backlogs.", "sources."}) parts.administration.push_back({prefix, actions_.flow_service()});
+    for (const auto* prefix : {"backlogs.", "sources.", "flows."}) parts.administration.push_back({prefix, actions_.flow_service()});
     parts.idempotency = storage_.idempotency.get();
     parts.board = &system_.board();
     return parts;

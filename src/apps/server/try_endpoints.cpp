@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/service_address.hpp"
 #include "runtime/net/address.hpp"
 
 namespace flexi::apps {
@@ -50,7 +51,10 @@ Found look_at_destination(const std::string& url, milliseconds patience) {
   FLEXI_TRY(auto destination, check_destination(url));
   if (destination) return destination->probe();
   FLEXI_TRY(const auto service, Endpoint::parse(url));
-  return knock(service, patience);
+  FLEXI_TRY(const auto address, ServiceAddress::of(url));
+  auto found = knock(service, patience);
+  if (!found) found.error().message = address.secrets.hide(found.error().message);
+  return found;
 }
 
 }  // namespace

@@ -52,6 +52,7 @@ class KafkaDestination final : public core::Destination {
   Result<void> deliver(const core::Delivery& delivery) override {
     const auto started = Clock::now(), deadline = started + kDeliveryTimeout;
     FLEXI_TRY(finish_late_round(deadline));
+    if (delivery.writer.empty()) recovery_.expect_repeats();
     bool checked = false;
     for (auto rest = delivery.records; !rest.empty();) {
       if (rest.size() < delivery.records.size() && Clock::now() > started + kLastRoundStart) return core::ok();

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::int64_t kTailRecords = 500'000;  ///< in all partitions together
 constexpr std::size_t kMaxStoredIds = 800'000;  ///< 16 MiB
+constexpr std::int64_t kNewestPerPartition = 4'096, kNewestRecords = 65'536;
 constexpr std::chrono::minutes kClockSkew{1};
 constexpr Timestamp kNever = Timestamp::max(), kAlways = Timestamp::min();
 
@@ -79,7 +80,14 @@ void Recovery::hold_checkpoint() {
   delivered_since_match_ = 0;
 }
 
+void Recovery::remember_newest(std::span<const core::Outgoing> records) {
+  if (std::ssize(newest_) >= kNewestRecords) before_newest_ = std::exchange(newest_, {});
+  for (const auto& outgoing : records)
+    if (outgoing.stored) newest_.insert(digest_of(outgoing.id));
+}
+
 void Recovery::on_delivered(std::span<const core::Outgoing> records, const Offsets& ends) {
+  if (expects_repeats_) remember_newest(records);
   delivered_since_match_ = std::exchange(matched_, false) ? 0 : delivered_since_match_ + records.size();
   if (held_since_ && delivered_since_match_ < kMaxBatchRecords && records.back().accepted_at <= *held_since_) return;
   held_since_.reset();
@@ -98,9 +106,13 @@ Result<void> Recovery::mark_stored(std::span<core::Outgoing> records, Producer& 
     FLEXI_TRY(plan_scan(records, producer, deadline));
     FLEXI_TRY(run_scan(name, deadline));
   }
-  if (stored_.empty()) return core::ok();
-  for (auto& outgoing : records)
-    if (!outgoing.finished() && stored_.contains(digest_of(outgoing.id))) outgoing.stored = matched_ = true;
+  if (stored_.empty() && newest_.empty() && before_newest_.empty()) return core::ok();
+  for (auto& outgoing : records) {
+    if (outgoing.finished()) continue;
+    const auto digest = digest_of(outgoing.id);
+    if (stored_.contains(digest)) outgoing.stored = matched_ = true;
+    else if (!outgoing.id_from_caller && (newest_.contains(digest) || before_newest_.contains(digest))) outgoing.stored = true;
+  }
   return core::ok();
 }
 
@@ -112,7 +124,8 @@ Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Produc
     if ((outgoing.by_id || !had_checkpoint_) && outgoing.accepted_at < created_at_)
       scan.tail_since = std::min(scan.tail_since, outgoing.record.event_time > Timestamp{} ? Timestamp{} : outgoing.accepted_at);
   }
-  if (scan.checkpoint_since >= checkpoint_known_since_ && scan.tail_since >= tail_known_since_) return core::ok();
+  const bool wants_newest = expects_repeats_ && !newest_scanned_;
+  if (!wants_newest && scan.checkpoint_since >= checkpoint_known_since_ && scan.tail_since >= tail_known_since_) return core::ok();
 
   auto& client = producer.client();
   FLEXI_TRY(const auto ends, producer.refresh(deadline));
@@ -133,6 +146,11 @@ Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Produc
   if (scan.tail_since != kNever) {
     FLEXI_TRY(const auto recent, skip_older(client, firsts, ends, scan.tail_since, deadline));
     for (const auto& [partition, start] : limit_to_newest(recent, ends, kTailRecords)) starts[partition] = std::min(starts[partition], start);
+  }
+  if (wants_newest) {
+    auto recent = firsts;
+    for (auto& [partition, start] : recent) start = std::max(start, ends.at(partition) - kNewestPerPartition);
+    for (const auto& [partition, start] : limit_to_newest(recent, ends, kNewestRecords)) starts[partition] = std::min(starts[partition], start);
   }
   std::erase_if(starts, [&ends](const auto& entry) { return entry.second >= ends.at(entry.first); });
   if (!starts.empty()) {
@@ -163,6 +181,7 @@ Result<void> Recovery::run_scan(const std::string& name, Clock::time_point deadl
   }
   scan_.reset();
   if (!complete) return complete.error();
+  newest_scanned_ = true;
   return core::ok();
 }
 

@@ -6,6 +6,7 @@
 // Format: "PARTITION:OFFSET", separated by spaces. A partition that is not listed starts at 0.
 // Recovery: after a restart or an unknown outcome, the topic is scanned from the checkpoint for id headers. Records that the checkpoint does
 //   not cover (Outgoing::by_id, or there was no checkpoint) and that are older than this object are looked for in the tail of the topic.
+//   Without a journal, a restarted source queues its last records again, with a new time of acceptance. The newest ids are kept for those.
 #pragma once
 
 #include <memory>
@@ -34,6 +35,8 @@ class Recovery {
   void resume(Offsets checkpoint);
   /// Starts without a checkpoint, at the topic's end offsets.
   void start_at(Offsets ends);
+  /// There is no journal, so any record may repeat one of the newest in the topic.
+  void expect_repeats() { expects_repeats_ = true; }
   const Offsets& checkpoint() const { return checkpoint_; }
 
   /// Marks the records that the topic already holds as stored, after scanning it if necessary.
@@ -56,6 +59,7 @@ class Recovery {
   core::Result<void> plan_scan(std::span<const core::Outgoing> records, Producer& producer, Clock::time_point deadline);
   core::Result<void> run_scan(const std::string& name, Clock::time_point deadline);
   void hold_checkpoint();
+  void remember_newest(std::span<const core::Outgoing> records);
 
   const core::Timestamp created_at_;
   bool had_checkpoint_ = false;
@@ -68,6 +72,10 @@ class Recovery {
   /// `stored_` has the ids of all records with these timestamps or later ones, after the checkpoint and in the tail respectively.
   core::Timestamp checkpoint_known_since_ = core::Timestamp::min(), tail_known_since_ = core::Timestamp::max();
   std::optional<Scan> scan_;
+
+  bool expects_repeats_ = false;
+  bool newest_scanned_ = false;
+  IdSet newest_, before_newest_;  ///< two generations of the ids that this object has delivered
 };
 
 }  // namespace flexi::connectors::kafka

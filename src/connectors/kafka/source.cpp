@@ -85,8 +85,18 @@ class GroupMember {
       }
       FLEXI_TRY(commit_if_due());
       if (unread_ && unread_->empty()) intake_.report_caught_up();
+      report_lag();
     }
     return core::ok();
+  }
+
+  /// By the ends of the partitions as of their last fetch.
+  void report_lag() {
+    std::int64_t lag = 0;
+    for (const auto& [partition, next] : next_)
+      if (std::int64_t start = 0, end = 0; !rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end))
+        lag += std::max<std::int64_t>(end - std::max(next, start), 0);
+    if (!next_.empty()) intake_.report_lag(static_cast<std::uint64_t>(lag));
   }
 
   Result<void> read_batch(std::size_t limit) {

@@ -13,6 +13,10 @@ std::string warning(const drivers::Endpoint& endpoint) {
   return stream->second == "none" ? "is core NATS: who is away misses messages" : "";
 }
 
+std::string describe_sequence(const std::string& checkpoint) {
+  return checkpoint.empty() ? "" : "after stream sequence " + checkpoint.substr(checkpoint.rfind(':') + 1);
+}
+
 }  // namespace
 
 const Connector kConnector{
@@ -21,6 +25,7 @@ const Connector kConnector{
     .destination = make_destination,
     .warning = warning,
     .position = Connector::Position::reader_group,
+    .describe_checkpoint = describe_sequence,
     .can_peek = true,
     .summary = "Messages of a NATS subject, with or without JetStream",
     .example = "nats://host:4222/subject",

@@ -175,6 +175,7 @@ void StreamReader::push() {
   pushed_ = added_;
   batch_full_ = false;
   dropped_ = !intake_.push(checkpoint());
+  intake_.report_lag(last_.remaining);
   if (!dropped_) pending_.push_back({std::exchange(open_acks_, {}), added_});
 }
 

@@ -1,13 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/postgres.hpp"
 
+#include "connectors/postgres/progress.hpp"
+
 namespace flexi::connectors::postgres {
+
+namespace {
+
+std::string describe_progress(const std::string& checkpoint) {
+  const auto progress = Progress::parse(checkpoint);
+  return progress ? "after row " + std::to_string(progress->last()) : "the beginning";
+}
+
+}  // namespace
 
 const Connector kConnector{
     .schemes = {"postgres", "postgresql"},
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
+    .describe_checkpoint = describe_progress,
     .can_peek = true,
     .summary = "Rows of a PostgreSQL table",
     .example = "postgres://user:password@host/database/table",

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cctype>
 
+#include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
+#include "runtime/config/references.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/text/url_login.hpp"
 
@@ -48,9 +50,7 @@ void split(std::string_view text, char separator, auto each) {
   }
 }
 
-}  // namespace
-
-Result<Endpoint> Endpoint::parse(std::string_view url) {
+Result<Endpoint> parse_expanded(std::string_view url) {
   Endpoint endpoint;
   if (url == "-") {
     endpoint.scheme = "file", endpoint.path = endpoint.name = "-";
@@ -93,6 +93,21 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
   }
   endpoint.name.append(rest).append(place);
   endpoint.path = decoded(rest);
+  return endpoint;
+}
+
+}  // namespace
+
+Result<Endpoint> Endpoint::parse(std::string_view url) {
+  FLEXI_TRY(const auto expanded, runtime::expand_address(url));
+  auto parsed = parse_expanded(expanded);
+  const auto written = runtime::name_of_address(url);
+  if (!parsed && expanded != url) return core::invalid_argument(runtime::mask_secrets(written) + " does not expand to a valid address");
+  FLEXI_TRY(auto endpoint, std::move(parsed));
+  // A reference in the login or in an option that the name leaves out does not change the name.
+  if (expanded != url && runtime::has_references(written)) endpoint.name = written;
+  endpoint.plain_name = endpoint.name;
+  if (endpoint.scheme.starts_with("http") || endpoint.scheme.starts_with("ws")) endpoint.name = runtime::mask_secrets(endpoint.name);
   return endpoint;
 }
 

@@ -19,7 +19,8 @@ struct Endpoint {
   std::vector<std::string> hosts{};  ///< "one:9092", as written; empty: the scheme has none, or its default is meant
   std::string path{};                ///< what follows them without its slash, decoded: a topic, a file, a schedule
   std::vector<std::pair<std::string, std::string>> options{};  ///< of "?group=erp", decoded
-  std::string name{};  ///< all but login and options: what people are shown, and what its messages are known by in the queue
+  std::string name{};        ///< what people are shown: no login, options, tokens or values of references
+  std::string plain_name{};  ///< the same with its tokens: what its messages are known by in RabbitMQ, and were before the journal
   /// What a system that remembers its readers (a consumer group, a durable consumer) is to know this one by, unless an option says it: two
   /// actions that read one topic each get all of it. Letters, digits, '-' and '_'.
   std::string reader = "flexiconnect";
@@ -27,6 +28,7 @@ struct Endpoint {
   /// If set, read_options() passes it the description of the options, and fails.
   std::function<void(const runtime::Describe&)> inspect{};
 
+  /// Expands references (runtime/config/references.hpp).
   /// @return invalid_argument that says what is wrong, without the login
   static core::Result<Endpoint> parse(std::string_view url);
   /// Fills an Options struct from the options, as settings are read: with units and bounds, and an unknown one names the nearest.

@@ -99,12 +99,13 @@ Result<DeadLetterRow> find_dead_letter(Connection& connection, std::string_view 
 Result<std::vector<core::DeadLetterKey>> next_dead_letters(Connection& connection, std::string_view table, const core::DeadLetterSweep& sweep,
                                                            std::int64_t limit) {
   std::vector<core::DeadLetterKey> keys;
-  auto rows = connection.use("SELECT id, action FROM " + std::string(table) +
-                             " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1) ORDER BY dead_at, seq LIMIT ?3");
-  rows.bind(1, core::to_unix_micros(sweep.before)).bind(2, std::string_view(sweep.action)).bind(3, limit);
+  auto rows = connection.use("SELECT id, action, reason FROM " + std::string(table) +
+                             " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1) ORDER BY dead_at, seq");
+  rows.bind(1, core::to_unix_micros(sweep.before)).bind(2, std::string_view(sweep.action));
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
-    if (!found) return keys;
+    if (!found || std::ssize(keys) == limit) return keys;
+    if (!core::is_selected({}, sweep.reason, {}, rows.text_view(2))) continue;
     FLEXI_TRY(auto id, core::MessageId::parse(rows.text_view(0)));
     keys.emplace_back(std::move(id), rows.text(1));
   }

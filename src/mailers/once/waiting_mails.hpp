@@ -24,7 +24,8 @@ struct WaitingOptions {
 /// Lifetime/threads: the executor's thread; `sender`, `slots`, `ledger`, `log` outlive it
 class WaitingMails {
  public:
-  WaitingMails(HeldSender& sender, SendSlots& slots, core::SentMails& ledger, WaitingOptions options, const boost::asio::any_io_executor& executor, runtime::LogSink& log)
+  WaitingMails(HeldSender& sender, SendSlots& slots, core::SentMails& ledger, WaitingOptions options, const boost::asio::any_io_executor& executor,
+               runtime::LogSink& log)
       : sender_(sender), slots_(slots), ledger_(ledger), options_(options), log_(log), pause_(executor) {}
 
   /// Runs until stop(), or until it is cancelled.

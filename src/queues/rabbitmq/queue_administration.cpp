@@ -149,7 +149,7 @@ class Sweep final : public Looker {
  private:
   bool is_replay() const { return what.fate == core::DeadLetterSweep::Fate::replay; }
   bool means(const DeadLetter& letter, const Message& message) const {
-    return letter.dead_at <= what.before && selects(what.action, letter.action) && !(is_replay() && message.truncated());
+    return letter.dead_at <= what.before && core::is_selected(what.action, what.reason, letter.action, letter.reason) && !(is_replay() && message.truncated());
   }
   core::awaitable<Result<void>> end_those_from(std::size_t begin, const WorkQueue& work, Letters& letters) {
     std::vector<std::pair<std::uint64_t, DeadLetter>> ending;

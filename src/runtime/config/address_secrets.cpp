@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "runtime/config/references.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/url_login.hpp"
 
@@ -24,19 +25,21 @@ bool names_credential(std::string_view parameter) {
 
 }  // namespace
 
-std::string mask_secrets(std::string_view address) {
+std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets) {
   const auto authority = address.find("://");
   const auto scheme = in_lower_case(address.substr(0, authority));
   if (authority == address.npos || !(scheme.starts_with("http") || scheme.starts_with("ws"))) return without_login(address);
-  auto at = std::min(address.find_first_of("/?", authority + 3), address.size());
+  auto at = std::min(find_outside_references(address, "/?", authority + 3), address.size());
   std::string masked(address.substr(0, at));
   while (at < address.size()) {
     const bool in_query = address[at] != '/';
-    const auto end = std::min(address.find_first_of(in_query ? "&" : "/?", at + 1), address.size());
+    const auto end = std::min(find_outside_references(address, in_query ? "&" : "/?", at + 1), address.size());
     const auto equals = in_query ? address.find('=', at) : address.npos;
     const auto start = (equals < end ? equals : at) + 1;
     const auto prefix = address.substr(at, start - at), value = address.substr(start, end - start);
-    masked.append(prefix).append(names_credential(prefix) || looks_like_token(value) ? "***" : value);
+    const bool is_secret = !is_reference(value) && (names_credential(prefix) || looks_like_token(value));
+    masked.append(prefix).append(is_secret ? "***" : value);
+    if (is_secret && secrets) secrets->emplace_back(value);
     at = end;
   }
   return without_login(masked);

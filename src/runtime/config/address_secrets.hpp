@@ -3,11 +3,13 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace flexi::runtime {
 
 /// The address with *** in place of its login. In HTTP and WebSocket addresses, also in place of query values whose names suggest a credential,
 /// and of path segments and query values that look like random tokens.
-std::string mask_secrets(std::string_view address);
+/// @param secrets if set, receives those values
+std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets = nullptr);
 
 }  // namespace flexi::runtime

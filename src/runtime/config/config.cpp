@@ -6,6 +6,7 @@
 #include <array>
 #include <charconv>
 #include <set>
+#include <sstream>
 #include <toml++/toml.h>
 
 #include "runtime/config/config_fields.hpp"
@@ -104,6 +105,22 @@ const char* assign(const toml::node& node, std::vector<std::string>& value) {
   value = std::move(items);
   return nullptr;
 }
+void flatten(const std::string& key, const toml::node& node, NamedAddress::Pairs& settings) {
+  if (const auto* table = node.as_table()) {
+    for (auto& [name, inner] : *table) flatten(key + "." + std::string(name.str()), inner, settings);
+    return;
+  }
+  std::ostringstream text;
+  node.visit([&text](auto& value) { text << toml::toml_formatter(value, toml::format_flags::allow_unicode_strings); });
+  settings.emplace_back(key, text.str());
+}
+const char* assign_headers(const toml::node& node, NamedAddress::Pairs& headers) {
+  const char* wrong = "has an entry whose headers are not a table of strings, e.g. headers = { X-Api-Key = \"${API_KEY}\" }";
+  if (!node.is_table()) return wrong;
+  for (auto& [name, value] : *node.as_table())
+    if (assign(value, headers.emplace_back(name.str(), "").second)) return wrong;
+  return nullptr;
+}
 const char* assign(const toml::node& node, std::vector<NamedAddress>& value) {
   const char* wrong = "must be a list of strings or tables, e.g. [\"file:a.jsonl\", { name = \"b\", url = \"file:b.jsonl\" }]";
   auto* array = node.as_array();
@@ -118,8 +135,11 @@ const char* assign(const toml::node& node, std::vector<NamedAddress>& value) {
     }
     for (auto& [key, given] : *table) {
       auto* field = key == "url" ? &entry.url : key == "name" ? &entry.name : key == "renamed_from" ? &entry.renamed_from : nullptr;
-      if (!field) return "has an entry with an unknown key: the keys are name, url and renamed_from";
-      if (assign(given, *field)) return "has an entry whose name, url or renamed_from is not a string in quotes";
+      if (key == "headers") {
+        if (auto* why = assign_headers(given, entry.headers)) return why;
+      } else if (!field) {
+        flatten(std::string(key.str()), given, entry.settings);
+      } else if (assign(given, *field)) return "has an entry whose name, url or renamed_from is not a string in quotes";
     }
     if (entry.url.empty()) return "has an entry without url";
   }
@@ -322,6 +342,19 @@ std::vector<NamedAddress> unnamed_addresses(const std::vector<std::string>& urls
   std::vector<NamedAddress> entries;
   for (auto& url : urls) entries.push_back({.url = url});
   return entries;
+}
+
+Problems read_settings(const NamedAddress& entry, const Describe& describe) {
+  std::string text;
+  std::set<std::string> known{"name", "url", "renamed_from", "headers"};
+  for (auto& setting : list_settings(describe)) known.insert(setting.key);
+  for (auto& [key, value] : entry.settings) {
+    const auto* nearest = nearest_name(key, known);
+    if (!known.contains(key)) return {{key, "is an unknown key" + (nearest ? "; did you mean " + *nearest + "?" : "")}};
+    text += key + " = " + value + "\n";
+  }
+  const auto problems = read_config(describe, {.toml = text, .environment = {}, .flags = {}});
+  return problems.empty() ? check_described(describe) : problems;
 }
 
 void append_problems(Problems& all, std::string_view group, const Problems& problems) {

@@ -50,7 +50,12 @@ inline std::string text_of(std::chrono::milliseconds value) { return to_text(val
 inline std::string text_of(const std::vector<std::string>& value) { return join(value, ","); }
 inline std::string text_of(const std::vector<NamedAddress>& value) {
   std::vector<std::string> entries;
-  for (auto& entry : value) entries.push_back(entry.is_plain() ? entry.url : "{" + entry.name + "," + entry.url + "," + entry.renamed_from + "}");
+  for (auto& entry : value) {
+    std::string more;
+    for (auto* pairs : {&entry.headers, &entry.settings})
+      for (auto& [key, text] : *pairs) more += "," + key + "=" + text;
+    entries.push_back(entry.is_plain() ? entry.url : "{" + entry.name + "," + entry.url + "," + entry.renamed_from + more + "}");
+  }
   return text_of(entries);
 }
 

@@ -2,6 +2,7 @@
 #include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/config_fields.hpp"
+#include "runtime/config/references.hpp"
 
 namespace flexi::runtime {
 
@@ -23,8 +24,11 @@ std::string toml_text(const std::string& value) {
 }
 std::string toml_text(const NamedAddress& entry) {
   if (entry.is_plain()) return toml_text(entry.url);
+  std::string more;
+  for (auto& [name, value] : entry.headers) more += ", headers." + toml_text(name) + " = " + toml_text(value);
+  for (auto& [key, value] : entry.settings) more += ", " + key + " = " + value;
   return "{ " + (entry.name.empty() ? "" : "name = " + toml_text(entry.name) + ", ") + "url = " + toml_text(entry.url) +
-         (entry.renamed_from.empty() ? "" : ", renamed_from = " + toml_text(entry.renamed_from)) + " }";
+         (entry.renamed_from.empty() ? "" : ", renamed_from = " + toml_text(entry.renamed_from)) + more + " }";
 }
 template <class Item>
 std::string toml_text(const std::vector<Item>& value) {
@@ -38,7 +42,17 @@ std::string toml_text(auto value) { return text_of(value); }
 /// The value without the secrets in its addresses.
 auto masked(const auto& value) { return value; }
 std::string masked(const std::string& value) { return value.find("://") < value.find(' ') ? mask_secrets(value) : value; }
-NamedAddress masked(const NamedAddress& entry) { return {masked(entry.url), entry.name, masked(entry.renamed_from)}; }
+NamedAddress masked(NamedAddress entry) {
+  entry.url = masked(entry.url), entry.renamed_from = masked(entry.renamed_from);
+  for (auto& [name, value] : entry.headers)
+    if (!is_reference(value.substr(value.starts_with("Bearer ") ? value.find(' ') + 1 : 0))) value = kHidden;
+  for (auto& [key, value] : entry.settings) {
+    const auto text = value.substr(1, value.size() - 2);
+    if (key.ends_with("secret") && !is_reference(text)) value = toml_text(std::string(kHidden));
+    if (key.ends_with("url")) value = '"' + mask_secrets(text) + '"';
+  }
+  return entry;
+}
 template <class Item>
 std::vector<Item> masked(const std::vector<Item>& value) {
   std::vector<Item> items;

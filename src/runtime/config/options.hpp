@@ -40,9 +40,12 @@ inline constexpr auto kEveryday = Audience::everyday, kInternal = Audience::inte
 
 /// An entry of a list of addresses: a string, or `{ name = "erp", url = "…", renamed_from = "…" }`.
 struct NamedAddress {
+  using Pairs = std::vector<std::pair<std::string, std::string>>;
   std::string url;
   std::string name{}, renamed_from{};
-  bool is_plain() const { return name.empty() && renamed_from.empty(); }
+  Pairs headers{};
+  Pairs settings{};  ///< its other keys, dotted, with their values as TOML; read_settings() interprets them
+  bool is_plain() const { return name.empty() && renamed_from.empty() && headers.empty() && settings.empty(); }
   friend bool operator==(const NamedAddress&, const NamedAddress&) = default;
 };
 std::vector<NamedAddress> unnamed_addresses(const std::vector<std::string>& urls);
@@ -123,6 +126,9 @@ inline constexpr std::int64_t kRemovesByAge = 86'400'000, kForgetsByAge = 60'000
 
 /// Any Options struct, seen through its describe().
 using Describe = std::function<void(OptionVisitor&)>;
+
+/// Fills an Options struct from NamedAddress::settings, and checks its bounds.
+Problems read_settings(const NamedAddress& entry, const Describe& describe);
 
 /// Every field whose value is outside its bounds, or none of its words. Groups are left to their own validate().
 Problems check_described(const Describe& describe);

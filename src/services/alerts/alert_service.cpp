@@ -37,7 +37,7 @@ class AlertService::Postbox {
   Postbox(const Recipient& recipient, const asio::any_io_executor& executor, runtime::LogSink& log) : recipient_(recipient), log_(log), timer_(executor) {}
 
   void put(const Alert& alert, runtime::TaskScope& scope) {
-    waiting_.push_back(alert);
+    waiting_.push_back(recipient_.request(alert));
     if (waiting_.size() > kMostWaiting) waiting_.pop_front();
     if (!std::exchange(busy_, true)) scope.spawn(send());
   }
@@ -45,8 +45,8 @@ class AlertService::Postbox {
     stopping_ = true;
     timer_.cancel();
   }
-  core::awaitable<Result<Reply>> send_one(Alert alert) {
-    auto request = recipient_.request(alert);
+  core::awaitable<Result<Reply>> send_one(const Alert& alert) { return send_request(recipient_.request(alert)); }
+  core::awaitable<Result<Reply>> send_request(core::Request request) {
     co_return co_await recipient_.handler.get().handle(std::move(request), core::CallContext::with_timeout(kPatience));
   }
   const std::string& name() const { return recipient_.name; }
@@ -54,7 +54,7 @@ class AlertService::Postbox {
  private:
   core::awaitable<void> send() {
     for (std::chrono::milliseconds longer = kFirstPause; !waiting_.empty() && !stopping_;) {
-      auto sent = co_await send_one(waiting_.front());
+      auto sent = co_await send_request(waiting_.front());
       if (sent) {
         waiting_.pop_front();
         longer = kFirstPause;
@@ -75,7 +75,7 @@ class AlertService::Postbox {
   const Recipient recipient_;
   runtime::LogSink& log_;
   asio::steady_timer timer_;
-  std::deque<Alert> waiting_;
+  std::deque<core::Request> waiting_;  ///< every attempt has the same id
   bool busy_ = false, stopping_ = false;
 };
 

@@ -49,6 +49,14 @@ TEST(FlowConditions, EqualNamesInTwoActionsAreTwoCauses) {
   EXPECT_EQ(conditions_of(system, {}, {}).size(), 2u);
 }
 
+TEST(FlowConditions, AFailureExplainsOnlyItsOwnBacklog) {
+  const auto* system = R"({"destinations":[{"destination":"erp","label":"a@erp","state":"failing"},{"destination":"crm","label":"b@crm","state":"ok"}],
+    "queue":{"overdue":[{"action":"a@erp","messages":7,"oldest_seconds":900},{"action":"b@crm","messages":3,"oldest_seconds":900}]}})";
+  const auto found = conditions_of(system, {}, {});
+  ASSERT_EQ(found.size(), 2u);
+  EXPECT_EQ(found[1].cause, "waiting: b@crm");
+}
+
 TEST(FlowConditions, ALossIsReportedOnce) {
   const auto* system = R"({"sources":[{"label":"a@x"},{"label":"a@y","last_loss":"trimmed","last_loss_at":"2026-12-24T17:00:00Z"}]})";
   core::Timestamp seen{};
@@ -82,11 +90,18 @@ TEST(AlertForm, GoesByTheAddress) {
   const Alert alert{.number = 1, .cause = "a", .text = "a \"quoted\" text"};
   const auto sent = [&](const char* url) { return payload_of(alert, "one", form_of("auto", url)); };
   EXPECT_EQ(sent("https://hooks.slack.com/services/T/B/x"), R"({"text":"FlexiConnect on one: a \"quoted\" text"})");
-  EXPECT_EQ(sent("https://discord.com/api/webhooks/1/x"), R"({"content":"FlexiConnect on one: a \"quoted\" text"})");
+  EXPECT_EQ(sent("https://discord.com/api/webhooks/1/x"), R"({"content":"FlexiConnect on one: a \"quoted\" text","allowed_mentions":{"parse":[]}})");
   EXPECT_NE(sent("https://x.webhook.office.com/1").find("AdaptiveCard"), std::string::npos);
   EXPECT_NE(sent("https://ntfy.sh/mine").find(R"("Title":"FlexiConnect")"), std::string::npos);
   EXPECT_TRUE(sent("https://example.com/x").starts_with(R"({"number":1,"host":"one","cause":"a",)"));
   EXPECT_EQ(form_of("slack", "https://chat.example.com/hooks/1"), Form::slack);
+}
+
+TEST(AlertForm, FollowsEachServicesRules) {
+  EXPECT_EQ(form_of("auto", "https://default1a.2b.environment.api.powerplatform.com:443/powerautomate/automations/direct/workflows/3"), Form::teams);
+  EXPECT_EQ(payload_of({.text = "<!channel> & <b>"}, "one", Form::slack), R"({"text":"FlexiConnect on one: &lt;!channel&gt; &amp; &lt;b&gt;"})");
+  const auto shortened = payload_of({.text = std::string(5000, 'x')}, "one", Form::discord);
+  EXPECT_EQ(shortened.find("…") - shortened.find("FlexiConnect"), 1999u);
 }
 
 }  // namespace

@@ -33,6 +33,8 @@ std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
   return rows;
 }
 
+bool is_paused_by_receiver(const dom::object& row) { return text_of(row, "state") == "paused" && text_of(row, "because").starts_with("it answered"); }
+
 void add_parts(const dom::object& system, std::vector<Condition>& all) {
   dom::object parts;
   if (system["readiness"]["parts"].get(parts)) return;
@@ -72,13 +74,29 @@ void add_ends(const dom::object& system, const std::string& kind, const std::str
   }
 }
 
-void add_queue(const dom::object& system, const AlertOptions& options, bool all_is_well, std::vector<Condition>& all) {
+/// Whether another alert already says why the messages of this action or destination wait.
+bool is_explained(const dom::object& system, const std::string& label, const Fill& fill, const std::vector<Condition>& failures) {
+  for (auto& row : rows_of(system, "destinations"))
+    if (text_of(row, "label") == label && (text_of(row, "state") == "failing" || is_paused_by_receiver(row))) return true;
+  const bool is_built_in = label == "log" || label == "mail";
+  return std::ranges::any_of(failures, [&](const Condition& failure) {
+    const auto& cause = failure.cause;
+    if (cause.find("://") == cause.npos)
+      return cause == "mongodb" ? label == "log" : cause == "smtp" ? label == "mail" : is_built_in || cause == "storage" || cause == "rabbitmq";
+    const auto is_its_host = [&cause](auto& entry) { return cause.find("://" + entry.second) != cause.npos; };
+    const auto [first, end] = fill.hosts.equal_range(label);
+    return is_built_in ? std::ranges::none_of(fill.hosts, is_its_host) : std::any_of(first, end, is_its_host);
+  });
+}
+
+/// @param failures of parts and peers
+void add_queue(const dom::object& system, const AlertOptions& options, const Fill& fill, const std::vector<Condition>& failures, std::vector<Condition>& all) {
   dom::object queue;
   dom::array overdue;
   if (system["queue"].get(queue) || queue["overdue"].get(overdue)) return;
   for (dom::element element : overdue) {
     dom::object late;
-    if (element.get(late) || !all_is_well) continue;
+    if (element.get(late) || is_explained(system, text_of(late, "action"), fill, failures)) continue;
     const std::chrono::seconds oldest(number_of(late, "oldest_seconds"));
     if (late["oldest_seconds"].error() == simdjson::SUCCESS && oldest < options.waiting) continue;
     const auto action = text_of(late, "action");
@@ -105,6 +123,7 @@ void add_fill(const char* what, double part, std::int64_t percent, std::vector<C
 /// Parked backlogs and waiting sources, which stay as they are until an operator decides.
 void add_open_decisions(const dom::object& system, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "destinations")) {
+    if (is_paused_by_receiver(row)) all.push_back({"paused: " + text_of(row, "label"), text_of(row, "label") + " is paused: " + text_of(row, "because")});
     const auto messages = number_of(row, "pending") + number_of(row, "delayed");
     if (text_of(row, "state") != "parked" || messages == 0) continue;
     const auto label = text_of(row, "label");
@@ -139,9 +158,10 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
   if (!parser.parse(system.data(), system.size()).get(root)) {
     add_parts(root, all);
     add_peers(root, all);
+    const auto failures = all;
     add_ends(root, "source", " can't be read from ", all);
     add_ends(root, "destination", " can't be delivered to ", all);
-    add_queue(root, options, all.empty(), all);
+    add_queue(root, options, fill, failures, all);
     add_open_decisions(root, all);
     add_quotas(root, options.queue_percent, all);
     queue = fill_of_queue(root, fill);

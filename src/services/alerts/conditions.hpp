@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,7 @@ struct Condition {
 struct Fill {
   std::int64_t max_messages = 0, max_bytes = 0;  ///< of the embedded queue
   double disk = 0;                               ///< how full it is, 0 to 1
+  std::multimap<std::string, std::string> hosts{};  ///< of each custom action's services and webhooks
 };
 
 /// All that is wrong now. What follows from another condition is left out: where a database is away, its messages wait.

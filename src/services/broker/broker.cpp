@@ -105,7 +105,7 @@ core::awaitable<Result<Reply>> Broker::dispatch(const Route& route, Request requ
   auto target = route.target(via, ack);
   if (!target) co_return target.error();
   if (auto checked = route.check(request.payload); !checked) co_return checked.error();
-  if (auto fits = check_size(request.payload, max_payload_bytes_); !fits) co_return fits.error();
+  if (auto fits = check_size(request.payload, std::max(max_payload_bytes_, route.max_payload_bytes())); !fits) co_return fits.error();
   if (context.expired()) co_return runtime::cancelled_error(core::Sent::no);
   request.ack = ack;
   if (request.id.empty()) request.id = core::MessageId::generate();

@@ -40,6 +40,7 @@ struct BrokerRoute {
   runtime::policies::Idempotent idempotent = runtime::policies::Idempotent::no;
   PayloadCheck check{};                          ///< none: every payload may go
   std::chrono::milliseconds attempt_timeout{0};  ///< of a way that isn't the last of its order; 0: what the caller has left
+  std::size_t max_payload_bytes = 0;             ///< raises the broker's limit for this action
 };
 
 /// Reads and administration, handed on as they are. "logs." stands for all that begin so.

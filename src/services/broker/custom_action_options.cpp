@@ -96,12 +96,15 @@ void check_targets(Problems& problems, const std::string& name, const CustomActi
 
 void check_webhooks(Problems& problems, const std::string& name, CustomActionOptions action) {
   runtime::append_problems(problems, name, runtime::check_described([&action](runtime::OptionVisitor& v) { action.describe_webhooks(v); }));
-  const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& entry) { return entry.url.starts_with("http"); });
+  const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& entry) { return entry.url.starts_with("http") || entry.url.starts_with("${"); });
   if (!to_web && !action.secret_file.empty()) problems.push_back({name + ".secret_file", "signs what goes to https:// or http://, and `to` has none"});
   if (!to_web && action.public_only) problems.push_back({name + ".public_only", "is of https:// and http://, and `to` has none"});
   const bool is_signed = !action.hook.empty() && action.hook != "open";
   if (is_signed && action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "is required: the secret that the sender signs with; or hook = \"open\" takes what anybody sends"});
   if (!is_signed && !action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "wants to know who signs: hook = \"github\", \"stripe\", \"slack\" or \"standard\""});
+  runtime::append_problems(problems, name + ".hook_hmac", runtime::check_fields(action.hook_hmac));
+  if ((action.hook == "hmac") == action.hook_hmac.header.empty()) problems.push_back({name + ".hook_hmac.header", "and hook = \"hmac\" require each other"});
+  if (action.hook.empty() && action.hook_max_body_bytes > 0) problems.push_back({name + ".hook_max_body_bytes", "requires hook"});
   if (action.hook == "open" && action.is_protected) problems.push_back({name + ".hook", "takes what anybody sends, and the action is protected"});
   if (!action.hook.empty() && contains(vias_of(action.route.forbidden), Via::amqp)) problems.push_back({name + ".hook", "puts its messages into the queue, and amqp is forbidden"});
 }
@@ -123,22 +126,18 @@ core::Result<ActionTarget> parse_action_target(std::string_view url) {
   return core::invalid_argument("\"" + std::string(url) + "\" is no address of a service such as http://host:port/path: it begins with " + core::list_schemes() + ", or is amqp:action.<name>");
 }
 
-void ActionRetryOptions::describe(runtime::OptionVisitor& v) {
-  v.field("attempts", attempts, "Attempts in all before it is a dead letter; 0: as set for all", {.least = 0, .most = 1000});
-  v.field("first", first, "Pause before the second attempt; each further one is longer; 0: as set for all", {.least = 0, .most = std::chrono::hours(24)});
-  v.field("longest", longest, "The longest pause; 0: as set for all", {.least = 0, .most = std::chrono::hours(24 * 7)});
-}
-
-Problems ActionRetryOptions::validate() const {
-  auto problems = runtime::check_fields(*this);
-  if (longest.count() > 0 && first > longest) problems.push_back({"longest", "must not be shorter than first"});
-  return problems;
+void HookHmacOptions::describe(runtime::OptionVisitor& v) {
+  v.field("header", header, "The header that has the signature, e.g. X-Shopify-Hmac-Sha256");
+  v.field("algorithm", algorithm, "The hash function", {.one_of = "sha1, sha256, sha512"});
+  v.field("encoding", encoding, "How the signature is written", {.one_of = "hex, base64"});
+  v.field("prefix", prefix, "The text before the signature, e.g. sha256=");
+  v.field("id_header", id_header, "The header that identifies a delivery, so that a repeated one is stored once");
 }
 
 void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("url", url, "Its service: http://host:port/path, grpc://host:port, rpc://host:port or gorpc://host:port, one of each transport; over TLS https://, grpcs://, rpcs:// or gorpcs://; or "
           "amqp:action.NAME for a consumer of your own", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("to", to, "Its destinations, in place of url: every one of them gets each message, with attempts and dead letters of its own. An entry is an address or { name, url, renamed_from } (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("to", to, "Its destinations, in place of url: every one of them gets each message, with attempts and dead letters of its own. An entry is an address or { name, url, … } (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("from", from, "Sources of its messages, beside those who call the broker, e.g. nats://host:4222/orders. Entries as in to (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("when", when, "Which messages are delivered, as an SQL expression: payload ->> '$.total' > 100; the others are answered, and counted as filtered (docs/endpoints.md)");
   v.field("shape", shape, "What is delivered of a message, as an SQL expression: json_object('id', payload -> '$.order.id')");
@@ -161,8 +160,11 @@ void CustomActionOptions::describe_journal(runtime::OptionVisitor& v) {
 void CustomActionOptions::describe_webhooks(runtime::OptionVisitor& v) {
   v.field("secret_file", secret_file, "File with the secret that signs what goes to https:// and http:// of `to`, as Standard Webhooks have it: whsec_ and base64; two lines while it is changed");
   v.field("public_only", public_only, "Refuse https:// and http:// of `to` that lead to private networks, this machine or its link: for addresses that strangers may set");
-  v.field("hook", hook, "Whose webhooks POST /hooks/<action> takes, by whose signature; open: anybody's. Empty: there is no such path", {.one_of = "github, stripe, slack, standard, open"});
+  v.field("hook", hook, "Whose webhooks POST /hooks/<action> takes, by whose signature; open: anybody's. Empty: there is no such path", {.one_of = "github, stripe, slack, standard, hmac, open"});
   v.field("hook_secret_file", hook_secret_file, "File with the secret that they are signed with; two lines while it is changed");
+  v.field("hook_max_body_bytes", hook_max_body_bytes, "Largest body of a webhook; 0: http.max_body_bytes and broker.max_payload_bytes apply",
+          {.least = 1024, .most = 64 << 20, .or_zero = true});
+  v.group("hook_hmac", "How a sender with hook = hmac signs the body", hook_hmac);
 }
 
 std::vector<ActionTarget> CustomActionOptions::targets() const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "services/broker/broker_options.hpp"
+#include "services/broker/destination_options.hpp"
 
 namespace flexi::services::broker {
 
@@ -18,13 +19,11 @@ struct ActionTarget {
 /// @return invalid_argument that says what a target looks like
 core::Result<ActionTarget> parse_action_target(std::string_view url);
 
-/// How often a message of one action is tried again from the queue, and when. 0: as the queue does with all.
-struct ActionRetryOptions {
-  std::int64_t attempts = 0;
-  std::chrono::milliseconds first{0}, longest{0};
-
+/// How a sender with `hook = "hmac"` signs the body.
+struct HookHmacOptions {
+  std::string header{}, prefix{}, id_header{};
+  std::string algorithm = "sha256", encoding = "hex";
   void describe(runtime::OptionVisitor& v);
-  runtime::Problems validate() const;
 };
 
 /// `[actions.<name>]`: one action of the user's own.
@@ -38,6 +37,8 @@ struct CustomActionOptions {
   std::string secret_file{};  ///< signs what goes to a web address of `to`
   bool public_only = false;   ///< of these addresses: only those that the whole internet could reach
   std::string hook{}, hook_secret_file{};  ///< who may send to /hooks/<action>; empty: nobody
+  HookHmacOptions hook_hmac{};
+  std::int64_t hook_max_body_bytes = 0;
   std::string renamed_from{};              ///< its former name, whose stored state it takes over
   std::chrono::milliseconds retention = std::chrono::days(7);  ///< of delivered messages; 0: they are not kept
   std::int64_t retention_max_bytes = 1 << 30;

@@ -33,7 +33,8 @@ BrokerRoutes routes_of(const BrokerParts& parts, const BrokerOptions& options) {
                               .forbidden = vias_of(chosen.forbidden),
                               .idempotent = chosen.may_repeat() ? policies::Idempotent::yes : policies::Idempotent::no,
                               .check = action.check,
-                              .attempt_timeout = options.attempt_timeout});
+                              .attempt_timeout = options.attempt_timeout,
+                              .max_payload_bytes = action.max_payload_bytes});
   }
   routes.administration = parts.administration;
   routes.max_payload_bytes = static_cast<std::size_t>(options.max_payload_bytes);

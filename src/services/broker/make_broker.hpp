@@ -18,6 +18,7 @@ struct BrokerAction {
   std::vector<BrokerWay> ways;
   PayloadCheck check{};      ///< the owning service's rules for its payload; none: every payload may go
   std::optional<RouteOptions> options{};  ///< custom actions only; none: BrokerOptions::custom
+  std::size_t max_payload_bytes = 0;      ///< BrokerRoute::max_payload_bytes
 };
 
 /// What the broker is put together from. Everything referred to outlives it.

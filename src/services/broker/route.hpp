@@ -16,6 +16,7 @@ class Broker::Route {
   ~Route();
 
   const std::string& action() const { return route_.action; }
+  std::size_t max_payload_bytes() const { return route_.max_payload_bytes; }
   core::Ack default_ack() const { return route_.default_ack; }
   core::Result<void> check(const core::Payload& payload) const { return route_.check ? route_.check(payload) : core::ok(); }
   /// @return the handler that carries the request; or why there is none

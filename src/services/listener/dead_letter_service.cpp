@@ -5,6 +5,7 @@
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/moment.hpp"
+#include "services/listener/dead_letter_search.hpp"
 
 namespace flexi::services::listener {
 
@@ -60,6 +61,7 @@ Result<Meant> meant_by(const core::Request& request) {
 
 core::awaitable<Result<Reply>> DeadLetterService::handle(core::Request request, core::CallContext context) {
   if (request.action == core::actions::kDlqList) co_return co_await list(std::move(request), std::move(context));
+  if (request.action == "dlq.groups") co_return co_await groups(std::move(request), std::move(context));
   if (request.action == core::actions::kDlqReplay || request.action == core::actions::kDlqDiscard) {
     FLEXI_CO_TRY(auto params, params_of(request));
     if (params.has("all")) co_return co_await all(std::move(request), std::move(context));
@@ -73,10 +75,12 @@ core::awaitable<Result<Reply>> DeadLetterService::list(core::Request request, co
   FLEXI_CO_TRY(auto params, params_of(request));
   FLEXI_CO_TRY(auto limit, params.integer("limit"));
   FLEXI_CO_TRY(auto cursor, params.string("cursor"));
+  FLEXI_CO_TRY(auto action, params.string("action"));
+  FLEXI_CO_TRY(auto reason, params.string("reason"));
   if (auto known = params.nothing_unknown(); !known) co_return known.error();
   const auto count = limit.value_or(50);
   if (count < 1 || count > kMostPerPage) co_return core::invalid_argument("limit must be 1 to " + std::to_string(kMostPerPage));
-  auto page = co_await letters_.list(static_cast<unsigned>(count), cursor.value_or(""), std::move(context));
+  auto page = co_await find_dead_letters(letters_, {action.value_or(""), reason.value_or("")}, static_cast<unsigned>(count), cursor.value_or(""), std::move(context));
   if (!page) co_return page.error();
   JsonWriter json;
   json.begin_array();
@@ -86,6 +90,13 @@ core::awaitable<Result<Reply>> DeadLetterService::list(core::Request request, co
   reply.data = json.end_array().take();
   reply.next = page.value().next;
   co_return reply;
+}
+
+core::awaitable<Result<Reply>> DeadLetterService::groups(core::Request request, core::CallContext context) {
+  FLEXI_CO_TRY(auto params, params_of(request));
+  FLEXI_CO_TRY(auto action, params.string("action"));
+  FLEXI_CO_TRY(params.nothing_unknown());
+  co_return co_await group_dead_letters(letters_, action.value_or(""), std::move(context));
 }
 
 core::awaitable<Result<Reply>> DeadLetterService::one(core::Request request, core::CallContext context) {
@@ -112,11 +123,13 @@ core::awaitable<Result<Reply>> DeadLetterService::all(core::Request request, cor
   FLEXI_CO_TRY(auto all, params.boolean("all"));
   FLEXI_CO_TRY(auto action, params.string("action"));
   FLEXI_CO_TRY(auto before, params.string("before"));
+  FLEXI_CO_TRY(auto reason, params.string("reason"));
   if (auto known = params.nothing_unknown(); !known) co_return known.error();
   if (!all.value_or(false)) co_return core::invalid_argument("all must be true; for one letter give its id instead");
   core::DeadLetterSweep sweep;
   sweep.fate = request.action == core::actions::kDlqReplay ? core::DeadLetterSweep::Fate::replay : core::DeadLetterSweep::Fate::discard;
   sweep.action = action.value_or("");
+  sweep.reason = reason.value_or("");
   sweep.before = std::chrono::system_clock::now();
   if (before) {
     auto moment = runtime::parse_moment(*before, sweep.before);

@@ -45,6 +45,14 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
     flow INTEGER NOT NULL, cursor INTEGER NOT NULL, first_offset INTEGER NOT NULL, end_offset INTEGER NOT NULL, at INTEGER NOT NULL,
     outcomes BLOB NOT NULL, PRIMARY KEY(cursor, end_offset)) WITHOUT ROWID;
   CREATE TABLE journal_seen(source INTEGER NOT NULL, serial INTEGER NOT NULL, ids BLOB NOT NULL, UNIQUE(source, serial));
+)"},
+                                                      {2, R"(
+  CREATE TABLE journal_pauses(endpoint INTEGER PRIMARY KEY, reason TEXT NOT NULL);
+  CREATE TABLE journal_attempts(
+    flow INTEGER NOT NULL, cursor INTEGER NOT NULL, id TEXT NOT NULL, number INTEGER NOT NULL, at INTEGER NOT NULL, duration_us INTEGER NOT NULL,
+    status INTEGER NOT NULL, reason TEXT NOT NULL, body BLOB NOT NULL);
+  CREATE INDEX journal_attempts_by_id ON journal_attempts(id, cursor, number);
+  CREATE INDEX journal_attempts_by_time ON journal_attempts(flow, at);
 )"}};
 
 constexpr std::string EndpointIdentity::*kIdentityFields[] = {
@@ -127,6 +135,10 @@ Result<core::Journal::Snapshot> load_snapshot(Connection& connection) {
   FLEXI_TRY(snapshot.flows, collect(connection.use("SELECT * FROM journal_flows ORDER BY id"), read_flow));
   FLEXI_TRY(snapshot.cursors, collect(connection.use("SELECT * FROM journal_cursors ORDER BY id"), read_cursor));
   FLEXI_TRY(snapshot.sources, collect(connection.use("SELECT * FROM journal_sources ORDER BY id"), read_source));
+  FLEXI_TRY(const bool has_pauses, has_table(connection, "journal_pauses"));  // a backup is read without being migrated
+  if (!has_pauses) return snapshot;
+  const auto read_pause = [](const Statement& row) { return core::PauseRow{row.integer(0), row.text(1)}; };
+  FLEXI_TRY(snapshot.pauses, collect(connection.use("SELECT * FROM journal_pauses"), read_pause));
   return snapshot;
 }
 

@@ -20,6 +20,14 @@ core::BatchRow read_batch_row(const Statement& row) {
   return {row.integer(0), offset_at(row, 1), offset_at(row, 2), decode_targets(row.text_view(3)), time_at(row, 4), row.text(5), row.integer(6)};
 }
 
+Result<core::BatchRow> read_whole_batch(const Statement& row) {
+  auto batch_row = read_batch_row(row);
+  FLEXI_TRY(auto batch, decompress_batch(row.text_view(7), batch_row.bytes));
+  if (batch.size() != batch_row.end - batch_row.first) return core::internal("a batch in the journal is incomplete: restore a backup");
+  batch_row.batch = std::make_shared<const core::Batch>(std::move(batch));
+  return batch_row;
+}
+
 core::HeldRow read_held(const Statement& row) {
   return {row.integer(0),  row.integer(1), row.integer(2), row.text(3), static_cast<core::HeldRow::State>(row.integer(4)),
           time_at(row, 5), row.integer(6), row.text(7),    row.text(8)};
@@ -45,11 +53,41 @@ class SqliteJournal : public core::Journal {
     auto row = query(*c, "SELECT * FROM journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT 1", flow, offset);
     FLEXI_TRY(const bool found, row.step());
     if (!found) return std::nullopt;
-    auto batch_row = read_batch_row(row);
-    FLEXI_TRY(auto batch, decompress_batch(row.text_view(7), batch_row.bytes));
-    if (batch.size() != batch_row.end - batch_row.first) return core::internal("a batch in the journal is incomplete: restore a backup");
-    batch_row.batch = std::make_shared<const core::Batch>(std::move(batch));
+    FLEXI_TRY(auto batch_row, read_whole_batch(row));
     return std::optional(std::move(batch_row));
+  }
+
+  Result<void> scan(const Scan& range, const Visitor& visit) override {
+    const auto sql =
+        std::string("SELECT * FROM journal_batches WHERE flow = ?1 AND end_offset > ?2 AND first_offset < ?3 AND appended_at >= ?4 AND appended_at < ?5 "
+                    "AND end_offset <= coalesce((SELECT min(end_offset) FROM journal_batches WHERE flow = ?1 AND end_offset >= ?3), ?3) "
+                    "ORDER BY end_offset") +
+        (range.newest_first ? " DESC" : "");
+    FLEXI_TRY(const auto c, reader());
+    auto row = query(*c, sql, range.flow, range.first, range.end, range.since, range.until);
+    for (bool more = true; more;) {
+      FLEXI_TRY(const bool found, row.step());
+      if (!found) break;
+      FLEXI_TRY(const auto batch_row, read_whole_batch(row));
+      FLEXI_TRY(more, visit(batch_row));
+    }
+    return core::ok();
+  }
+
+  Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override {
+    FLEXI_TRY(const auto c, reader());
+    return collect(query(*c, "SELECT * FROM journal_attempts WHERE id = ? ORDER BY at, rowid", id), [](const Statement& row) {
+      return core::AttemptRow{
+          row.integer(0),
+          row.integer(1),
+          row.text(2),
+          row.integer(3),
+          time_at(row, 4),
+          std::chrono::microseconds(row.integer(5)),
+          static_cast<int>(row.integer(6)),
+          row.text(7),
+          row.text(8)};
+    });
   }
 
   Result<std::vector<core::BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) override {
@@ -80,10 +118,11 @@ class SqliteJournal : public core::Journal {
   }
 
   Result<std::vector<core::HeldRow>> list_held(const HeldQuery& wanted) override {
-    const auto sql = std::string("SELECT * FROM journal_held WHERE ") + (wanted.cursor ? "cursor = ?1 AND " : "") +
-                     "state = ?2 AND (at, serial) < (?3, ?4) ORDER BY " + (wanted.newest_first ? "at DESC, serial DESC" : "at, serial");
+    const auto sql =
+        std::string("SELECT * FROM journal_held WHERE ") + (wanted.cursor ? "cursor = ?1 AND " : "") +
+        "state = ?2 AND (at, serial) < (?3, ?4) AND (at, serial) > (?5, ?6) ORDER BY " + (wanted.newest_first ? "at DESC, serial DESC" : "at, serial");
     FLEXI_TRY(const auto c, reader());
-    auto row = query(*c, sql, wanted.cursor, static_cast<int>(wanted.state), wanted.before.first, wanted.before.second);
+    auto row = query(*c, sql, wanted.cursor, static_cast<int>(wanted.state), wanted.before.first, wanted.before.second, wanted.after.first, wanted.after.second);
     std::vector<core::HeldRow> rows;
     for (std::size_t bytes = 0; rows.size() < wanted.limit && bytes < kMaxHeldBytes;) {
       FLEXI_TRY(const bool found, row.step());

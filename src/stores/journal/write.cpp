@@ -24,6 +24,10 @@ Result<void> write_endpoints(Connection& c, const Transaction& transaction) {
         "INSERT INTO journal_cursors VALUES(?1, ?2, ?3, ?4, ?5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0) ON CONFLICT DO UPDATE SET identity = ?3, parked = ?4";
     FLEXI_TRY(query(c, kSql, row.id, row.flow, Blob{encode_identity(row.identity)}, row.parked, Blob{row.progress}).run());
   }
+  for (const auto& row : transaction.pauses) {
+    FLEXI_TRY(row.reason.empty() ? query(c, "DELETE FROM journal_pauses WHERE endpoint = ?", row.endpoint).run()
+                                 : query(c, "REPLACE INTO journal_pauses VALUES(?, ?)", row.endpoint, row.reason).run());
+  }
   for (const auto& change : transaction.changes) {
     constexpr auto kSql =
         "UPDATE journal_cursors SET end_offset = max(end_offset, ?2), progress = coalesce(?3, progress), accepted = accepted + ?, delivered = delivered + ?, "
@@ -75,6 +79,21 @@ Result<void> write_outcomes(Connection& c, const Transaction& transaction) {
   return core::ok();
 }
 
+Result<void> write_attempts(Connection& c, const Transaction& transaction) {
+  for (const auto& [flow, before] : transaction.expired_attempts) {
+    FLEXI_TRY(query(c, "DELETE FROM journal_attempts WHERE flow = ? AND at < ?", flow, before).run());
+  }
+  for (const auto& row : transaction.attempts) {
+    FLEXI_TRY(query(c, "INSERT INTO journal_attempts VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", row.flow, row.cursor, row.id, row.number, row.at, row.duration.count(),
+                    row.status, row.reason, Blob{row.body})
+                  .run());
+    if (const auto dropped = row.number - core::AttemptRow::kLastKept; dropped > core::AttemptRow::kFirstKept) {
+      FLEXI_TRY(query(c, "DELETE FROM journal_attempts WHERE id = ? AND cursor = ? AND number = ?", row.id, row.cursor, dropped).run());
+    }
+  }
+  return core::ok();
+}
+
 Result<void> delete_batches(Connection& c, const std::vector<Transaction::Range>& ranges) {
   for (const auto& [flow, first, end] : ranges) {
     FLEXI_TRY(query(c, "DELETE FROM journal_batches WHERE flow = ? AND end_offset > ? AND end_offset <= ?", flow, first, end).run());
@@ -100,6 +119,7 @@ Result<void> write(Connection& connection, const Transaction& transaction, const
   FLEXI_TRY(trim(connection, transaction.trimmed));
   FLEXI_TRY(write_endpoints(connection, transaction));
   FLEXI_TRY(write_batches(connection, transaction, compressed));
+  FLEXI_TRY(write_attempts(connection, transaction));
   return write_outcomes(connection, transaction);
 }
 

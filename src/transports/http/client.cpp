@@ -196,7 +196,7 @@ core::Result<std::unique_ptr<core::Client>> connect_foreign(HttpClientOptions op
 }
 
 core::Result<std::unique_ptr<core::Client>> connect_webhook(HttpClientOptions options, Process process, std::string url, const WebhookOptions& webhook, runtime::net::Trust trust) {
-  PeerHeader peer{.webhook = true};
+  PeerHeader peer{.webhook = true, .method = webhook.method, .headers = webhook.headers, .access_token = webhook.access_token};
   if (!webhook.secret_file.empty()) {
     FLEXI_TRY(peer.secrets, Secrets::open(webhook.secret_file, Secrets::Form::standard));
   }

@@ -113,14 +113,19 @@ core::Result<core::Reply> read_foreign_reply(const bhttp::response<bhttp::string
   const std::string_view body = text ? text.value() : std::string_view(message.body());
   auto envelope = read_envelope(body);
   const bool ours = envelope && envelope.value().has_error;
-  if (status < 200 || status >= 300) return read_failure(message, envelope);
+  const auto with_answer = [&](core::Error error) {
+    constexpr std::size_t kKeptBodyBytes = 1024;
+    if (peer == Peer::webhook) error.status = status, error.detail = body.substr(0, kKeptBodyBytes);
+    return error;
+  };
+  if (status < 200 || status >= 300) return with_answer(read_failure(message, envelope));
   core::Reply reply;
   if (ours) {
     if (envelope.value().error) {
       // The service says so itself, whatever the status: it has seen the request.
       auto error = core::internal(envelope.value().message.empty() ? "the service answered an error" : envelope.value().message);
       error.sent = core::Sent::maybe;
-      return error;
+      return with_answer(std::move(error));
     }
     reply.message = std::move(envelope.value().message);
     reply.data = std::move(envelope.value().data);

@@ -3,7 +3,9 @@
 
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "core/handler.hpp"
 #include "transports/http/secrets.hpp"
@@ -17,6 +19,9 @@ struct PeerHeader {
   std::string process_key{};  ///< of a client of this process itself; empty: of another
   bool webhook = false;       ///< of a foreign one: it gets the message itself, see append_webhook
   std::shared_ptr<const Secrets> secrets{};  ///< that sign it; null: nothing does
+  std::string method = "POST";
+  std::vector<std::pair<std::string, std::string>> headers{};  ///< of a webhook; they replace the message's own of the same name
+  std::function<std::string()> access_token{};                 ///< null: there is no OAuth
   bool foreign() const { return !target.empty(); }
 };
 
@@ -30,6 +35,9 @@ void append_request(std::string& out, const PeerHeader& peer, const core::Reques
 /// Appends the whole request to a destination's URL: the message's own bytes with its type and headers, signed by Standard Webhooks.
 /// @return invalid_argument where the payload is no message
 core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request, const core::CallContext& context);
+
+/// @return invalid_argument if a webhook cannot be configured with this header
+core::Result<void> check_webhook_header(std::string_view name, std::string_view value);
 
 /// A foreign service's answer: the contract's envelope, or any JSON, which becomes `data`, or an empty body.
 core::Result<core::Reply> read_foreign_reply(const boost::beast::http::response<boost::beast::http::string_body>& message, std::size_t max_bytes = 16 << 20, Peer peer = Peer::foreign);

@@ -29,7 +29,8 @@ void append_event(std::string& out, std::string_view json) {
 }  // namespace
 
 Connection::Connection(ServerShard& shard, runtime::net::Stream stream, asio::cancellation_signal& signal)
-    : shard_(shard), options_(shard.shared().options), stream_(std::move(stream)), signal_(signal), reader_(options_) {
+    : shard_(shard), options_(shard.shared().options), stream_(std::move(stream)), signal_(signal),
+      reader_(options_, [&dispatcher = shard.shared().dispatcher](std::string_view path) { return dispatcher.max_body_bytes(path); }) {
   error_code ignored;
   peer_ = stream_.socket().remote_endpoint(ignored).address();
   enter(Phase::idle, options_.header_timeout);  // a new connection must say something soon

@@ -162,11 +162,17 @@ Answer Dispatcher::finish(const Plan& plan, const core::Result<core::Reply>& res
   return answer;
 }
 
+std::size_t Dispatcher::max_body_bytes(std::string_view path) const {
+  const auto match = hooks_ && path.starts_with("/hooks/") ? find_route(Method::post, path) : RouteMatch();
+  const auto own = match.route ? hooks_->max_body_bytes(match.value) : 0;
+  return own > 0 ? own : max_body_bytes_;
+}
+
 Answer Dispatcher::too_large(const Head& head) const {
   const auto* route = find_route(head.method, head.path).route;
   // /actions/… has the contract's CORS, but is none of its calls.
   const bool contract = route && is_contract_call(route->target) && route->target != Target::action;
-  auto answer = refusal(contract ? 400 : 413, "the body must be at most " + std::to_string(max_body_bytes_) + " bytes");
+  auto answer = refusal(contract ? 400 : 413, "the body must be at most " + std::to_string(max_body_bytes(head.path)) + " bytes");
   complete_refusal(answer, head);
   return answer;
 }

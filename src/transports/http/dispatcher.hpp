@@ -15,6 +15,7 @@ class Dispatcher {
   Plan plan(const Head& head, std::string_view body, const boost::asio::ip::address& peer) const;
   /// As ServerCodec::answer.
   Answer finish(const Plan& plan, const core::Result<core::Reply>& result) const;
+  std::size_t max_body_bytes(std::string_view path) const;
   /// A body over the limit: the contract's own calls say 400.
   Answer too_large(const Head& head) const;
   /// A body that there is no room for now.

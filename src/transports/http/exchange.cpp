@@ -142,6 +142,8 @@ core::awaitable<core::Result<core::Reply>> exchange(Pool::Lease& lease, const st
     if (events) parser->body_limit(boost::none);  // each event has its limit, the stream has none
     parser->eager(true);
     if (!ec && !events) ec = co_await read_until(*lease, *parser, [&] { return parser->is_done(); });
+    // A webhook's status says whether it has the message, however much it answers.
+    if (ec == bhttp::error::body_limit && peer == Peer::webhook) co_return read_foreign_reply(parser->get(), static_cast<std::size_t>(max_answer_bytes), peer);
     if (ec == bhttp::error::body_limit) co_return too_large(max_answer_bytes);
     if (ec) co_return failure(ec, watch, context, core::Sent::maybe);
   }

@@ -13,8 +13,8 @@ using core::Result;
 
 namespace {
 
-constexpr std::pair<std::string_view, HookKind> kKinds[] = {
-    {"github", HookKind::github}, {"stripe", HookKind::stripe}, {"slack", HookKind::slack}, {"standard", HookKind::standard}, {"open", HookKind::open}};
+constexpr std::pair<std::string_view, HookKind> kKinds[] = {{"github", HookKind::github},     {"stripe", HookKind::stripe}, {"slack", HookKind::slack},
+                                                            {"standard", HookKind::standard}, {"hmac", HookKind::hmac},     {"open", HookKind::open}};
 
 constexpr std::string_view kEvent = "event";  ///< the message's header with the event's type, whoever sent it
 
@@ -43,12 +43,13 @@ class Texts {
   std::optional<runtime::JsonObject> object_;
 };
 
-Delivery delivery_of(HookKind kind, const HeaderOf& header, const Texts& body) {
+Delivery delivery_of(HookKind kind, const HmacScheme& hmac, const HeaderOf& header, const Texts& body) {
   switch (kind) {
     case HookKind::github: return {std::string(header("X-GitHub-Delivery")), std::string(header("X-GitHub-Event"))};
     case HookKind::stripe: return {body.at("id"), body.at("type")};
     case HookKind::slack: return {body.at("event_id"), body.inside("event").at("type")};
-    case HookKind::standard: return {std::string(header("webhook-id")), body.at("type")};
+    case HookKind::standard: return {std::string(standard_header(header, "id")), body.at("type")};
+    case HookKind::hmac: return {std::string(hmac.id_header.empty() ? "" : header(hmac.id_header)), {}};
     case HookKind::open: break;
   }
   const auto id = header("webhook-id");
@@ -68,7 +69,7 @@ std::string signature_of(HookKind kind, const HeaderOf& header) {
 Result<Hooks::Hook> Hooks::make(const HookOptions& options) {
   const auto kind = std::find_if(std::begin(kKinds), std::end(kKinds), [&options](auto& known) { return known.first == options.kind; });
   if (kind == std::end(kKinds)) return core::invalid_argument("nobody signs as \"" + options.kind + "\"");
-  Hook hook{.kind = kind->second};
+  Hook hook{.kind = kind->second, .hmac = options.hmac, .max_body_bytes = options.max_body_bytes};
   if (hook.kind != HookKind::open) {
     FLEXI_TRY(hook.secrets, Secrets::open(options.secret_file, hook.kind == HookKind::standard ? Secrets::Form::standard : Secrets::Form::text));
   }
@@ -92,6 +93,12 @@ Result<void> Hooks::replace(const std::vector<HookOptions>& all) {
   return core::ok();
 }
 
+std::size_t Hooks::max_body_bytes(std::string_view action) const {
+  std::lock_guard lock(mutex_);
+  const auto found = all_->find(action);
+  return found == all_->end() ? 0 : found->second.max_body_bytes;
+}
+
 Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now) const {
   const auto all = [this] {
     std::lock_guard lock(mutex_);
@@ -102,16 +109,16 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
   const auto& hook = found->second;
   Call call;
   if (hook.secrets) {
-    FLEXI_TRY(check_signature(hook.kind, *hook.secrets->keys(), header, body, now));
+    FLEXI_TRY(check_signature(hook.kind, *hook.secrets->keys(), header, body, now, hook.hmac));
     call.caller = "hook";
   }
-  const Texts texts(hook.kind == HookKind::open ? "" : body);
+  const Texts texts(hook.kind == HookKind::open || hook.kind == HookKind::hmac || hook.kind == HookKind::github ? "" : body);
   // Slack asks once whether this address wants its events.
   if (hook.kind == HookKind::slack && texts.at("type") == "url_verification") {
     call.answer = texts.at("challenge");
     return call;
   }
-  auto delivery = delivery_of(hook.kind, header, texts);
+  auto delivery = delivery_of(hook.kind, hook.hmac, header, texts);
   if (delivery.id.empty()) delivery.id = signature_of(hook.kind, header);
   if (delivery.id.empty()) {
     if (hook.kind == HookKind::github) return core::invalid_argument("the header X-GitHub-Delivery is missing");

@@ -17,8 +17,10 @@ namespace flexi::transports::http {
 /// One action that takes webhooks of others.
 struct HookOptions {
   std::string action;
-  std::string kind{};         ///< "github", "stripe", "slack", "standard", "open"
+  std::string kind{};         ///< "github", "stripe", "slack", "standard", "hmac", "open"
   std::string secret_file{};  ///< with the secret that the sender signs with; none for "open"
+  HmacScheme hmac{};
+  std::size_t max_body_bytes = 0;  ///< 0: the server's limit
 };
 
 /// `POST /hooks/<action>`: checks who sends, and makes a message of what came, whatever bytes that are.
@@ -40,11 +42,15 @@ class Hooks {
 
   /// @return not_found where the action takes none; unauthenticated where the signature is wrong: nothing of the body has been read then
   core::Result<Call> read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now) const;
+  /// 0: it has no limit of its own.
+  std::size_t max_body_bytes(std::string_view action) const;
 
  private:
   struct Hook {
     HookKind kind = HookKind::open;
     std::shared_ptr<const Secrets> secrets{};  ///< null: nobody signs
+    HmacScheme hmac{};
+    std::size_t max_body_bytes = 0;
   };
   using All = std::map<std::string, Hook, std::less<>>;
   static core::Result<Hook> make(const HookOptions& options);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -57,6 +58,9 @@ core::Result<std::unique_ptr<core::Client>> connect_foreign(HttpClientOptions op
 struct WebhookOptions {
   std::string secret_file{};  ///< signs them: Secrets; empty: nothing does
   bool public_only = false;   ///< to no address of a private network, of this machine or of its link, whatever name leads there
+  std::string method = "POST";
+  std::vector<std::pair<std::string, std::string>> headers{};  ///< as check_webhook_header() allows
+  std::function<std::string()> access_token{};                 ///< sent as a bearer token; any thread
 };
 
 /// A client of a destination's URL: each request is `POST <path>` with the message itself, its bytes, type and headers, signed by Standard Webhooks.

@@ -31,8 +31,8 @@ std::string_view why(const boost::system::error_code& ec) {
 
 }  // namespace
 
-RequestReader::RequestReader(const HttpServerOptions& options)
-    : options_(options), buffer_(static_cast<std::size_t>(options.max_header_bytes) + kReadBytes) {}
+RequestReader::RequestReader(const HttpServerOptions& options, BodyLimit body_limit)
+    : options_(options), body_limit_(std::move(body_limit)), buffer_(static_cast<std::size_t>(options.max_header_bytes) + kReadBytes) {}
 
 RequestReader::Step RequestReader::refuse(int status, std::string_view problem) {
   status_ = status;
@@ -72,17 +72,19 @@ RequestReader::Step RequestReader::read_header() {
   }
   if (scanner_.header_size() > static_cast<std::size_t>(options_.max_header_bytes)) return refuse(431, "the request's header is too large");
   parser_->header_limit(static_cast<std::uint32_t>(options_.max_header_bytes) + 1024);
-  parser_->body_limit(static_cast<std::uint64_t>(options_.max_body_bytes));
+  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until the path is known
   parser_->eager(false);
   boost::system::error_code ec;
   const auto used = parser_->put(boost::asio::buffer(bytes().data(), scanner_.header_size()), ec);
   buffer_.consume(used);
-  if (ec && ec != bhttp::error::body_limit && ec != bhttp::error::need_more) return refuse(400, why(ec));
-  if (!parser_->is_header_done() && ec != bhttp::error::body_limit) return refuse(400, "the request is not HTTP/1.1");
+  if (ec && ec != bhttp::error::need_more) return refuse(400, why(ec));
+  if (!parser_->is_header_done()) return refuse(400, "the request is not HTTP/1.1");
   std::string_view problem;
   if (const int status = read_head(parser_->get(), head_, problem)) return refuse(status, problem);
   has_head_ = true;
-  if (ec == bhttp::error::body_limit) return Step::too_large;
+  const auto limit = body_limit_ ? body_limit_(head_.path) : static_cast<std::size_t>(options_.max_body_bytes);
+  if (parser_->content_length().value_or(0) > limit) return Step::too_large;
+  parser_->body_limit(limit);
   parser_->eager(true);
   return Step::complete;
 }

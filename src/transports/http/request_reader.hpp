@@ -4,6 +4,8 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <functional>
+#include <limits>
 #include <optional>
 #include <string_view>
 
@@ -15,7 +17,9 @@ namespace flexi::transports::http {
 /// Bytes in, requests out; knows no socket.
 class RequestReader {
  public:
-  explicit RequestReader(const HttpServerOptions& options);
+  using BodyLimit = std::function<std::size_t(std::string_view path)>;
+  /// @param body_limit null: that of the options
+  explicit RequestReader(const HttpServerOptions& options, BodyLimit body_limit = {});
 
   enum class Step {
     need_more,  ///< read into buffer() and call again
@@ -47,6 +51,7 @@ class RequestReader {
   Step read_body();
 
   const HttpServerOptions& options_;
+  const BodyLimit body_limit_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   HeaderScanner scanner_;

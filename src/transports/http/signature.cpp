@@ -8,6 +8,7 @@
 #include <charconv>
 #include <initializer_list>
 
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/hex.hpp"
 
@@ -19,16 +20,18 @@ namespace {
 
 constexpr std::time_t kTolerance = 5 * 60;  // Stripe's, Slack's and Standard Webhooks' alike
 
-std::string hmac_sha256(std::string_view key, std::initializer_list<std::string_view> parts) {
+std::string hmac(const EVP_MD* hash, std::string_view key, std::initializer_list<std::string_view> parts) {
   std::string text;
   for (auto part : parts) text += part;
   std::string digest(EVP_MAX_MD_SIZE, '\0');
   unsigned size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+  HMAC(hash, key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
        reinterpret_cast<unsigned char*>(digest.data()), &size);
   digest.resize(size);
   return digest;
 }
+
+std::string hmac_sha256(std::string_view key, std::initializer_list<std::string_view> parts) { return hmac(EVP_sha256(), key, parts); }
 
 /// How long a signature is, everybody knows; what stands in it, nobody learns from the time this takes.
 bool is_same(std::string_view a, std::string_view b) { return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0; }
@@ -114,7 +117,7 @@ std::string standard_signature(std::string_view key, std::string_view id, std::s
 /// Standard Webhooks sign "<id>.<time>.<body>".
 Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now) {
   constexpr std::string_view kName = "webhook-signature";
-  const auto list = header(kName), id = header("webhook-id"), timestamp = header("webhook-timestamp");
+  const auto list = standard_header(header, "signature"), id = standard_header(header, "id"), timestamp = standard_header(header, "timestamp");
   if (list.empty()) return missing(kName);
   if (id.empty()) return missing("webhook-id");
   // What is signed could else be read as another id, time and body. Source: Standard Webhooks, "Signature scheme"
@@ -125,7 +128,25 @@ Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf
   return check_time(timestamp, now, Future::refused);
 }
 
+Result<void> check_hmac(const HmacScheme& scheme, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body) {
+  const auto given = header(scheme.header);
+  if (given.empty()) return missing(scheme.header);
+  const bool is_hex = scheme.encoding == "hex";
+  const auto signature = given.substr(std::min(scheme.prefix.size(), given.size()));
+  const auto expected = [&](auto& key) {
+    const auto digest = hmac(EVP_get_digestbyname(scheme.algorithm.c_str()), key, {body});
+    return is_hex ? runtime::to_hex(digest) : runtime::base64_encode(digest);
+  };
+  if (!given.starts_with(scheme.prefix) || !fits_one(keys, {is_hex ? runtime::in_lower_case(signature) : std::string(signature)}, expected))
+    return does_not_fit(scheme.header);
+  return core::ok();
+}
+
 }  // namespace
+
+std::string_view standard_header(const HeaderOf& header, const std::string& part) {
+  return header((header("webhook-signature").empty() && !header("svix-signature").empty() ? "svix-" : "webhook-") + part);
+}
 
 std::string sign_standard(const std::vector<std::string>& keys, std::string_view id, std::string_view timestamp, std::string_view body) {
   std::string list;
@@ -133,8 +154,10 @@ std::string sign_standard(const std::vector<std::string>& keys, std::string_view
   return list;
 }
 
-Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now) {
+Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now,
+                             const HmacScheme& scheme) {
   switch (kind) {
+    case HookKind::hmac: return check_hmac(scheme, keys, header, body);
     case HookKind::github: return check_github(keys, header, body);
     case HookKind::stripe: return check_stripe(keys, header, body, now);
     case HookKind::slack: return check_slack(keys, header, body, now);

@@ -50,15 +50,26 @@ std::string without_dots(std::string_view id) {
 
 }  // namespace
 
+core::Result<void> check_webhook_header(std::string_view name, std::string_view value) {
+  const auto about = "the header \"" + std::string(name) + "\" ";
+  if (!is_token(name) || !is_field_value(value)) return core::invalid_argument(about + "has a character that HTTP does not allow there");
+  if (is_of_the_message(name) || iequals(name, "User-Agent") || iequals(name, "Content-Type") || iequals(name, "Host")) return core::ok();
+  return core::invalid_argument(about + "is set by FlexiConnect");
+}
+
 core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request, const core::CallContext& context) {
   const auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only actions of a configuration's own have destinations");
   FLEXI_TRY(const auto content, content_of(*payload));
-  const auto header = [&out](std::string_view name, std::string_view value) {
-    if (is_field_value(value)) out.append(name).append(": ").append(value).append("\r\n");
+  const auto header = [&](std::string_view name, std::string_view value) {
+    const bool is_configured = std::ranges::any_of(peer.headers, [name](auto& own) { return iequals(own.first, name); });
+    if (!is_configured && is_field_value(value)) out.append(name).append(": ").append(value).append("\r\n");
   };
-  const auto id = without_dots(request.id.str()), timestamp = std::to_string(std::time(nullptr));  // of this attempt
-  out.append("POST ").append(peer.target).append(" HTTP/1.1\r\n");
+  const auto id = (request.id_scope.empty() ? "" : request.id_scope + ":") + without_dots(request.id.str());
+  const auto timestamp = std::to_string(std::time(nullptr));  // of this attempt
+  out.append(peer.method).append(" ").append(peer.target).append(" HTTP/1.1\r\n");
+  for (const auto& [name, value] : peer.headers) out.append(name).append(": ").append(value).append("\r\n");
+  if (peer.access_token) header("Authorization", "Bearer " + peer.access_token());
   header("Host", peer.host);
   header("User-Agent", "flexiconnect");
   header("Content-Type", type_of(content));
@@ -73,7 +84,7 @@ core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, cons
   if (request.accepted_at != core::Timestamp{}) header("X-Flexi-Accepted-At", core::to_rfc3339(request.accepted_at));
   if (context.trace.valid()) header("traceparent", context.trace.to_traceparent());
   for (auto& [name, value] : content.headers)
-    if (is_of_the_message(name)) header(name, value);
+    if (is_of_the_message(name) && !(peer.access_token && iequals(name, "Authorization"))) header(name, value);
   out.append("\r\n").append(content.bytes);
   return core::ok();
 }

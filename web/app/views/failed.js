@@ -5,6 +5,7 @@ import { administer } from "../api.js";
 import { h, notify, sureButton, textBlock, time, viewHead, whileVisible } from "../dom.js";
 import { icon } from "../icons.js";
 import { editLetter } from "../letter-editor.js";
+import { letterGroups } from "../letter-groups.js";
 import { pagedList } from "../paged.js";
 import { texts } from "../texts.js";
 import { timeline } from "../trace.js";
@@ -37,7 +38,10 @@ function inside(letter) {
   return details;
 }
 
-export function mount(root) {
+const filterOf = (query) => new URLSearchParams([...query].filter(([name]) => name === "action" || name === "reason"));
+
+export function mount(root, { query: first }) {
+  let filter = filterOf(first);
   const notice = h("p", { className: "notice slim", id: "failed-notice", role: "status", hidden: true });
   const result = h("p", { className: "notice slim", id: "failed-result", role: "status", hidden: true });
   const rows = h("ul", { className: "plain rows", id: "failed-list", "aria-label": words.label });
@@ -52,14 +56,14 @@ export function mount(root) {
   async function act(method, path, letter, done) {
     const answer = await administer(method, path);
     if (answer.ok || answer.status === 404) list.drop(letter);  // 404: somebody else was quicker
-    await list.refresh();
+    await refresh();
     if (answer.ok) tell(done);
     else tell(words.didNotWork(answer.message), "bad");
   }
 
   /** As many as there are: the server answers in parts, and leaves alone what has failed once more since. */
-  async function sweep(method, path, done) {
-    const query = new URLSearchParams({ all: "true" });
+  async function sweep(method, path, done, selected = filter) {
+    const query = new URLSearchParams([["all", "true"], ...selected]);
     let letters = 0;
     let answer;
     for (const button of all) button.disabled = true;
@@ -70,7 +74,7 @@ export function mount(root) {
       tell(answer.ok ? done(letters) : words.didNotWork(answer.message), answer.ok ? "good" : "bad");
     } while (answer.ok && answer.data.more && !left);
     for (const button of all) button.disabled = false;
-    await list.refresh();
+    await refresh();
   }
 
   const row = (letter) => {
@@ -96,7 +100,8 @@ export function mount(root) {
   };
 
   const list = pagedList({
-    path: "/dlq", list: rows, more, notice, row,
+    read: (cursor) => administer("GET", `/dlq?${new URLSearchParams([...filter, ...(cursor ? [["cursor", cursor]] : [])])}`, undefined, { exact: true }),
+    list: rows, more, notice, row,
     key: (letter) => `${letter.action} ${letter.id} ${letter.dead_at}`,
     empty: h("div", {}, icon("check"), h("strong", {}, words.none)), failing: words.unreadable,
   });
@@ -104,14 +109,35 @@ export function mount(root) {
     sureButton(words.replayAll, words.replayAllSure, "button", () => sweep("POST", "/dlq/replay", words.replayed)),
     sureButton(words.discardAll, words.discardAllSure, "button ghost risky", () => sweep("DELETE", "/dlq", words.discarded)),
   ];
-  root.append(viewHead(words.title, words.about, ...all), h("section", { className: "card", "aria-label": words.title }, notice, result, rows, more));
+  const groups = letterGroups({
+    replay: (group) => sweep("POST", "/dlq/replay", words.replayed, group),
+    discard: (group) => sweep("DELETE", "/dlq", words.discarded, group),
+  });
+  const filtered = h("p", { className: "hint letter-filter", id: "failed-filter" });
+  root.append(viewHead(words.title, words.about, ...all), result,
+    h("div", { className: "stack" }, groups.element, h("section", { className: "card", "aria-label": words.title }, filtered, notice, rows, more)));
 
-  const stop = whileVisible(5, async () => {
+  function showFilter() {
+    filtered.hidden = !`${filter}`;
+    filtered.replaceChildren(words.only([...filter.values()].join(": ")), " ", h("a", { href: "#/failed" }, words.showAll));
+  }
+
+  // One after the other: RabbitMQ hides a letter from other readers while it is being listed.
+  async function refresh() {
     await list.refresh();
     for (const button of all) button.hidden = !rows.querySelector(".letter");
-  });
+    await groups.refresh(filter.get("action") ?? "");
+  }
+
+  showFilter();
+  const stop = whileVisible(5, refresh);
   return {
-    update() {},
+    async update({ query }) {
+      filter = filterOf(query);
+      showFilter();
+      await list.restart();
+      await refresh();
+    },
     leave() {
       left = true;
       stop();

@@ -3,7 +3,9 @@
 
 import { administer } from "../api.js";
 import { between, debounce, duration, h, notify, pretty, since, textBlock, time, viewHead, whileVisible } from "../dom.js";
+import { highlighted } from "../highlight.js";
 import { icon } from "../icons.js";
+import { logHistogram } from "../log-histogram.js";
 import { followEntries } from "../log-stream.js";
 import { steadyRows } from "../steady.js";
 import { texts } from "../texts.js";
@@ -22,9 +24,9 @@ function tone(severity) {
 }
 
 /** An entry's text in one line, behind its severity. */
-const line = (entry, length) =>
+const line = (entry, length, terms = []) =>
   h("span", { className: "entry-data", dir: "auto" },
-    entry.severity ? h("span", { className: "pill", "data-tone": tone(entry.severity), dir: "auto" }, entry.severity) : "", String(entry.data ?? "").slice(0, length));
+    entry.severity ? h("span", { className: "pill", "data-tone": tone(entry.severity), dir: "auto" }, entry.severity) : "", ...highlighted(String(entry.data ?? "").slice(0, length), terms));
 
 /** The filters of an address as the server wants them: "1h" becomes a time. */
 function asked(query) {
@@ -64,6 +66,10 @@ export function mount(root, { path, query, go }) {
   const linkTo = (id, properties, ...children) => h("a", { ...properties, href: address(id), "data-entry": id }, ...children);
 
   const filtered = () => filters.toString() !== "";
+  const terms = () => (filters.get("q") ?? "").split(/\s+/);
+  const histogram = logHistogram(({ start, end }) =>
+    go(address("", new URLSearchParams({ ...Object.fromEntries(filters), since: new Date(start).toISOString(), until: new Date(end).toISOString() }))));
+  const showHistogram = () => histogram.show(asked(filters), stream.signal);
 
   // --- the filters
   const field = (id, type, label, value) => h("input", { id, type, value, placeholder: label, "aria-label": label, autocomplete: "off", spellcheck: false });
@@ -119,8 +125,8 @@ export function mount(root, { path, query, go }) {
   const row = (entry, fresh) =>
     h("li", { className: fresh ? "fresh" : "", "data-id": entry.id },
       linkTo(entry.id, { className: "entry", "aria-current": entry.id === open ? "true" : undefined },
-        time(entry.created_at), h("span", { className: "tag clip", dir: "auto" }, String(entry.name ?? "")),
-        line(entry, 400), h("span", { className: "muted mono by" }, entry.way ?? "")));
+        time(entry.created_at), h("span", { className: "tag clip", dir: "auto" }, ...highlighted(String(entry.name ?? ""), terms())),
+        line(entry, 400, terms()), h("span", { className: "muted mono by" }, entry.way ?? "")));
 
   function showEnd() {
     more.hidden = !older;
@@ -284,6 +290,7 @@ export function mount(root, { path, query, go }) {
     };
     showCount();
     load().then(() => {
+      if (!signal.aborted && readable) showHistogram();
       if (signal.aborted || past()) return;
       const query = asked(filters);
       query.delete("since");
@@ -361,12 +368,13 @@ export function mount(root, { path, query, go }) {
   root.append(
     viewHead(words.title, count, state, pause),
     h("div", { className: "filters", role: "search", "aria-label": words.filters }, ...typed, range, span),
+    histogram.element,
     split);
   showFilters();
   showPause();
   showDetail();
   restart();
-  const stopCounting = whileVisible(10, showCount);
+  const stopCounting = whileVisible(10, () => Promise.all([showCount(), readable && showHistogram()]));
 
   return {
     update({ path, query }) {

@@ -3,8 +3,10 @@
 
 import { administer } from "../api.js";
 import { attachmentList, withPictures } from "../attachments.js";
-import { facts, h, notify, sureButton, textBlock, time, viewHead, whileVisible } from "../dom.js";
+import { debounce, facts, h, notify, sureButton, textBlock, time, viewHead, whileVisible } from "../dom.js";
+import { highlighted } from "../highlight.js";
 import { icon } from "../icons.js";
+import { deleteMails, findMails, isUnread, markRead } from "../mail-search.js";
 import { pagedList } from "../paged.js";
 import { tabbed } from "../tabs.js";
 import { texts } from "../texts.js";
@@ -73,16 +75,22 @@ export function mount(root, { path, go }) {
   const detail = h("section", { className: "card detail", id: "mail", "aria-labelledby": "mail-subject" });
   const split = h("div", { className: "split mail-split" }, h("section", { className: "card", "aria-label": words.label }, notice, rows, more), detail);
 
+  const search = h("input", { id: "mail-search", type: "search", placeholder: words.search, "aria-label": words.search, autocomplete: "off", spellcheck: false });
+  const unread = h("input", { id: "mail-unread", type: "checkbox" });
+  const outcome = h("p", { className: "notice slim", id: "mail-outcome", role: "status", hidden: true });
+  const filter = () => ({ terms: search.value.split(/\s+/).filter(Boolean), unread: unread.checked });
+  const none = h("span", {}, `${words.none} ${words.noneHint}`);
+
   const list = pagedList({
-    path: "/mails", list: rows, more, notice,
+    read: (cursor) => findMails(filter(), cursor), list: rows, more, notice,
     // What changes makes another row.
     key: (mail) => [mail.id, mail.state, mail.attempts, mail.refused?.length].join(" "),
     row: (mail) =>
       h("li", { "data-id": mail.id },
-        h("a", { className: "mail-row", href: address(mail.id), "aria-current": mail.id === open ? "true" : undefined },
-          h("strong", { className: "clip", dir: "auto" }, mail.subject || words.noSubject), time(mail.created_at),
+        h("a", { className: isUnread(mail) ? "mail-row unread" : "mail-row", title: isUnread(mail) ? words.unread : undefined, href: address(mail.id), "aria-current": mail.id === open ? "true" : undefined },
+          h("strong", { className: "clip", dir: "auto" }, ...highlighted(mail.subject || words.noSubject, filter().terms)), time(mail.created_at),
           h("span", { className: "hint clip", dir: "auto" }, words.to(people(mail.to))), refusedPill(mail) || (mail.state ? statePill(mail) : ""))),
-    empty: `${words.none} ${words.noneHint}`, failing: words.unreadable,
+    empty: none, failing: words.unreadable,
   });
 
   function showSmtp(mail, place) {
@@ -106,6 +114,12 @@ export function mount(root, { path, go }) {
     }
     const { ok, message, data: mail } = await administer("GET", `/mails/${encodeURIComponent(id)}`);
     if (id !== open) return;
+    if (ok) {
+      markRead(id);
+      const link = rows.querySelector(`[data-id="${CSS.escape(id)}"] a`);
+      link?.classList.remove("unread");
+      link?.removeAttribute("title");
+    }
     const title = h("h2", { id: "mail-subject", tabIndex: -1, dir: "auto" }, ok ? mail.subject || words.noSubject : words.notThere);
     const close = h("a", { className: "button bare small close", href: address(""), "aria-label": words.close, title: words.close }, icon("close"));
     const head = h("div", { className: "detail-head" }, h("div", { className: "row" }, title, close));
@@ -136,7 +150,26 @@ export function mount(root, { path, go }) {
   }
 
   refresh.addEventListener("click", list.refresh);
-  root.append(viewHead(words.title, refresh), split);
+  async function clear() {
+    const { deleted, problem } = await deleteMails(filter());
+    outcome.dataset.tone = problem ? "bad" : "good";
+    notify(outcome, `${words.deleted(deleted)} ${problem}`);
+    go(address(""), { replace: true });
+    list.restart();
+  }
+  const [deleteAll, deleteMatches] = [words.deleteAll, words.deleteMatches].map((label) => sureButton(label, words.deleteSure, "button ghost risky", clear));
+  deleteAll.id = "mail-delete-all";
+  deleteMatches.id = "mail-delete-matches";
+  deleteMatches.hidden = true;
+  const reload = debounce(250, list.restart);
+  function changeFilter() {
+    deleteAll.hidden = unread.checked || filter().terms.length > 0;
+    deleteMatches.hidden = !deleteAll.hidden;
+    none.textContent = deleteAll.hidden ? words.noMatch : `${words.none} ${words.noneHint}`;
+    reload();
+  }
+  const filters = h("div", { className: "mail-filters", role: "search", oninput: changeFilter }, search, h("label", { className: "row" }, unread, words.unread));
+  root.append(viewHead(words.title, refresh, deleteAll, deleteMatches), outcome, filters, split);
   showDetail();
   const stop = whileVisible(5, list.refresh);
 

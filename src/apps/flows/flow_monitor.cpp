@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/flow_monitor.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+
+#include "apps/flows/flow_status.hpp"
+#include "core/timestamp.hpp"
+
+namespace flexi::apps {
+
+using core::Timestamp;
+
+namespace {
+
+std::int64_t oldest_seconds(const pipeline::DestinationStatus& row, Timestamp now) {
+  return row.oldest == Timestamp{} ? 0 : std::max<std::int64_t>(std::chrono::floor<std::chrono::seconds>(now - row.oldest).count(), 0);
+}
+
+}  // namespace
+
+std::int64_t FlowMonitor::Rate::add(Timestamp at, std::int64_t value) {
+  const auto increase = increases_.empty() ? 0 : std::max<std::int64_t>(value - last_, 0);
+  last_ = value;
+  increases_.emplace_back(at, increase);
+  if (increases_.size() > kRateSamples + 1) increases_.pop_front();
+  return increase;
+}
+
+double FlowMonitor::Rate::per_second() const {
+  if (increases_.size() < 2) return 0;
+  const std::chrono::duration<double> period = increases_.back().first - increases_.front().first;
+  std::int64_t sum = -increases_.front().second;
+  for (const auto& [at, increase] : increases_) sum += increase;
+  return period.count() <= 0 ? 0 : std::round(10 * static_cast<double>(sum) / period.count()) / 10;
+}
+
+void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now) {
+  using State = pipeline::SourceStatus::State;
+  auto& counters = sources_[row.label];
+  counters.seen_at = now;
+  counters.accepted.add(now, static_cast<std::int64_t>(row.committed));
+  counters.gauges.clear();
+  const auto set = [&](const char* name, const char* help, auto value) {
+    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"source", row.source}})).set(static_cast<double>(value));
+  };
+  set("flexi_source_failing", "1 while a source cannot be read", row.state == State::failing);
+  set("flexi_source_paused", "1 while a source is paused, or waits for a decision", row.state == State::paused || row.state == State::waiting);
+  set("flexi_source_lag_messages", "Messages that a source has not read yet, where its server tells", row.lag.value_or(0));
+  set("flexi_source_lag_bytes", "Bytes of files that a source has not read yet", row.lag ? 0 : row.total - std::min(row.done, row.total));
+}
+
+void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Minute& second) {
+  auto& counters = destinations_[row.label];
+  const bool is_first = std::exchange(counters.seen_at, second.at) == Timestamp{};
+  if (is_first) counters.finished.add(second.at - kInterval, 0);
+  const auto delivered = counters.finished.add(second.at, static_cast<std::int64_t>(row.delivered));
+  second.accepted = std::max(second.accepted, counters.accepted.add(second.at, row.counts.accepted));
+  second.delivered += delivered;
+  second.dead_lettered += counters.dead.add(second.at, row.counts.dead);
+  second.backlog = std::max(second.backlog, row.counts.pending);
+
+  counters.gauges.clear();
+  const auto set = [&](const char* name, const char* help, auto value) {
+    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"destination", row.destination}})).set(static_cast<double>(value));
+  };
+  set("flexi_destination_backlog_messages", "Messages in the journal that are due for a destination", row.counts.pending);
+  set("flexi_destination_oldest_seconds", "Age of the oldest of those messages", oldest_seconds(row, second.at));
+  set("flexi_destination_dead_letters", "Dead letters of a destination in the journal", row.counts.dead);
+  set("flexi_destination_failing", "1 while a destination's attempts fail", !row.failure.empty() && row.paused.empty());
+  set("flexi_destination_paused", "1 while a destination is paused or parked", !row.paused.empty() || row.parked);
+  metrics_.counter("flexi_destination_delivered_total", "Messages that a destination has taken", {{"action", row.action}, {"destination", row.destination}})
+      .add(static_cast<double>(delivered));
+}
+
+void FlowMonitor::sample() {
+  const auto status = status_();
+  const auto now = std::chrono::system_clock::now();
+  std::lock_guard lock(mutex_);
+  std::map<std::string, Minute> seconds;
+  for (const auto& row : status.sources) sample_source(row, now);
+  for (const auto& row : status.destinations)
+    if (is_shown(row)) sample_destination(row, seconds.try_emplace(row.action, Minute{now}).first->second);
+  // A metric cannot be removed, so those of a removed endpoint stay at zero.
+  for (auto* all : {&sources_, &destinations_})
+    std::erase_if(*all, [now](const auto& entry) {
+      for (auto gauge : entry.second.seen_at == now ? std::vector<runtime::Metrics::Gauge>() : entry.second.gauges) gauge.set(0);
+      return entry.second.seen_at != now;
+    });
+
+  std::erase_if(history_, [&seconds](auto& entry) { return !seconds.contains(entry.first); });
+  for (const Timestamp start = std::chrono::floor<std::chrono::minutes>(now); const auto& [action, second] : seconds) {
+    auto& minutes = history_[action];
+    if (minutes.empty() || minutes.back().at != start) minutes.push_back({start});
+    if (minutes.size() > kHistoryMinutes) minutes.pop_front();
+    auto& minute = minutes.back();
+    minute.accepted += second.accepted, minute.delivered += second.delivered, minute.dead_lettered += second.dead_lettered;
+    minute.backlog = std::max(minute.backlog, second.backlog);
+  }
+}
+
+double FlowMonitor::rate_of(const std::map<std::string, Counters>& all, const std::string& label, Rate Counters::*rate) {
+  const auto found = all.find(label);
+  return found == all.end() ? 0 : (found->second.*rate).per_second();
+}
+
+std::string FlowMonitor::overview_json() const {
+  const auto status = status_();
+  const auto now = std::chrono::system_clock::now();
+  std::set<std::string> actions;
+  for (const auto& row : status.destinations)
+    if (is_shown(row)) actions.insert(row.action);
+  std::lock_guard lock(mutex_);
+  runtime::JsonWriter json;
+  json.begin_array();
+  for (const auto& action : actions) {
+    const auto quota = std::ranges::find(status.quotas, action, &pipeline::QuotaStatus::action);
+    json.begin_object().field("action", action).field("full", quota != status.quotas.end() && quota->full).key("sources").begin_array();
+    for (const auto& row : status.sources) {
+      if (row.action != action) continue;
+      write_source_fields(json.begin_object(), row);
+      json.field("per_second", rate_of(sources_, row.label, &Counters::accepted)).end_object();
+    }
+    json.end_array().key("destinations").begin_array();
+    for (const auto& row : status.destinations) {
+      if (row.action != action || !is_shown(row)) continue;
+      write_destination_fields(json.begin_object(), row);
+      json.field("per_second", rate_of(destinations_, row.label, &Counters::finished)).field("oldest_seconds", oldest_seconds(row, now)).end_object();
+    }
+    json.end_array().end_object();
+  }
+  return json.end_array().take();
+}
+
+std::string FlowMonitor::history_json(const std::string& action) const {
+  std::map<Timestamp, Minute> sums;
+  for (std::lock_guard lock(mutex_); const auto& [name, minutes] : history_)
+    for (const auto& minute : action.empty() || name == action ? minutes : std::deque<Minute>()) {
+      auto& sum = sums[minute.at];
+      sum.accepted += minute.accepted, sum.delivered += minute.delivered, sum.dead_lettered += minute.dead_lettered, sum.backlog += minute.backlog;
+    }
+  runtime::JsonWriter json;
+  json.begin_array();
+  for (const auto& [at, sum] : sums) {
+    json.begin_object().field("at", core::to_rfc3339(at)).field("accepted", sum.accepted).field("delivered", sum.delivered);
+    json.field("dead_lettered", sum.dead_lettered).field("backlog", sum.backlog).end_object();
+  }
+  return json.end_array().take();
+}
+
+}  // namespace flexi::apps

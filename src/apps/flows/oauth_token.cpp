@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/oauth_token.hpp"
+
+#include <algorithm>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "apps/flows/service_address.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/json.hpp"
+#include "transports/http/routes.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+using transports::http::percent_encode;
+
+namespace {
+
+constexpr std::chrono::seconds kTokenFetchTime{10}, kTokenFailureHolds{1}, kTokenRenewalMargin{60};
+constexpr std::int64_t kDefaultTokenSeconds = 3600, kLongestTokenSeconds = 86'400;
+
+core::Error no_token(const std::string& why) { return core::unavailable("there is no OAuth token: " + why); }
+
+}  // namespace
+
+runtime::NamedAddress::Pairs OAuthToken::headers_for(const services::broker::OAuthOptions& options) {
+  runtime::NamedAddress::Pairs headers{{"Accept", "application/json"}};
+  if (options.login == "basic")
+    headers.emplace_back("Authorization", basic_authorization(percent_encode(options.client_id), percent_encode(options.client_secret)));
+  return headers;
+}
+
+OAuthToken::OAuthToken(std::unique_ptr<core::Client> server, const services::broker::OAuthOptions& options) : server_(std::move(server)) {
+  if (!options.scope.empty()) form_ += "&scope=" + percent_encode(options.scope);
+  if (!options.audience.empty()) form_ += "&audience=" + percent_encode(options.audience);
+  if (options.login == "body") form_ += "&client_id=" + percent_encode(options.client_id) + "&client_secret=" + percent_encode(options.client_secret);
+}
+
+Result<OAuthToken::Turn> OAuthToken::take_turn() {
+  std::lock_guard lock(mutex_);
+  const auto now = Clock::now();
+  if (now < valid_until_) return failure_ ? Result<Turn>(*failure_) : Turn::ready;
+  if (now < fetching_until_) return Turn::wait;
+  fetching_until_ = now + kTokenFetchTime;  // a time rather than a flag, because the fetching call may be cancelled
+  return Turn::fetch;
+}
+
+core::awaitable<Result<void>> OAuthToken::refresh(core::CallContext context) {
+  for (boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor); !context.expired();) {
+    FLEXI_CO_TRY(const auto turn, take_turn());
+    if (turn == Turn::ready) co_return core::ok();
+    if (turn == Turn::fetch) {
+      core::Request request{.id = core::MessageId::generate(),
+                            .action = "oauth",
+                            .payload = drivers::wire::payload_of({.bytes = form_, .type = "application/x-www-form-urlencoded"})};
+      co_return adopt(co_await server_->handle(std::move(request), context.limited_to(kTokenFetchTime)));
+    }
+    pause.expires_after(std::chrono::milliseconds(10));
+    boost::system::error_code cancelled;
+    co_await pause.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cancelled));
+    if (cancelled) break;
+  }
+  co_return no_token("its server did not answer in time");
+}
+
+Result<void> OAuthToken::adopt(const Result<core::Reply>& reply) {
+  const auto fields = runtime::JsonObject::parse(reply ? reply.value().data : reply.error().detail);
+  const auto text_at = [&fields](std::string_view name) {
+    const auto text = fields ? fields.value().string(name) : fields.error();
+    return text ? text.value().value_or("") : "";
+  };
+  const auto token = reply ? text_at("access_token") : "";
+  const auto given = fields ? fields.value().integer("expires_in") : fields.error();
+  const std::chrono::milliseconds lifetime =
+      std::chrono::seconds(std::clamp<std::int64_t>(given ? given.value().value_or(kDefaultTokenSeconds) : kDefaultTokenSeconds, 1, kLongestTokenSeconds));
+
+  std::lock_guard lock(mutex_);
+  fetching_until_ = {};
+  if (token.empty()) {
+    const auto code = text_at("error");
+    failure_ = no_token((reply ? "its server's answer has no access_token" : reply.error().message) + (code.empty() ? "" : " (" + code + ")"));
+    valid_until_ = Clock::now() + kTokenFailureHolds;
+    return *failure_;
+  }
+  failure_.reset();
+  token_ = token;
+  valid_until_ = Clock::now() + lifetime - std::min<std::chrono::milliseconds>(lifetime / 5, kTokenRenewalMargin);
+  return core::ok();
+}
+
+std::string OAuthToken::value() const {
+  std::lock_guard lock(mutex_);
+  return token_;
+}
+
+void OAuthToken::discard(const std::string& refused) {
+  std::lock_guard lock(mutex_);
+  if (token_ == refused && !failure_) valid_until_ = {};
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/service_address.hpp"
+
+#include "drivers/endpoint/endpoint.hpp"
+#include "runtime/config/address_secrets.hpp"
+#include "runtime/config/references.hpp"
+#include "runtime/text/base64.hpp"
+
+namespace flexi::apps {
+
+std::string SecretValues::hide(std::string text) const {
+  constexpr std::size_t kShortestSecret = 4;
+  constexpr std::string_view kMask = "***";
+  for (const auto& value : values)
+    for (auto at = value.size() < kShortestSecret ? text.npos : text.find(value); at != text.npos; at = text.find(value, at + kMask.size()))
+      text.replace(at, value.size(), kMask);
+  return text;
+}
+
+std::string basic_authorization(const std::string& user, const std::string& password) { return "Basic " + runtime::base64_encode(user + ":" + password); }
+
+core::Result<ServiceAddress> ServiceAddress::of(const std::string& written) {
+  FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(written));
+  ServiceAddress address;
+  auto& secrets = address.secrets.values;
+  FLEXI_TRY(address.url, runtime::expand_address(written, &secrets));
+  runtime::mask_secrets(address.url, &secrets);
+  if (!endpoint.scheme.starts_with("http") || (endpoint.user.empty() && endpoint.password.empty())) return address;
+
+  address.authorization = basic_authorization(endpoint.user, endpoint.password);
+  secrets.push_back(endpoint.password);
+  secrets.push_back(address.authorization.substr(address.authorization.find(' ') + 1));
+  const auto begin = address.url.find("://") + 3;
+  address.url.erase(begin, address.url.rfind('@', address.url.find_first_of("/?", begin)) + 1 - begin);
+  return address;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of Pipeline that pauses, resumes, retries and resets.
+#include <algorithm>
+
+#include "core/timestamp.hpp"
+#include "pipeline/pipeline_impl.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+core::Error Pipeline::Impl::unknown_endpoint(const std::string& name) const {
+  std::string labels;
+  for (const auto& spec : specs) {
+    for (const auto& source : spec.sources) labels += (labels.empty() ? "" : ", ") + source.identity.label;
+    for (const auto& destination : spec.destinations) labels += (labels.empty() ? "" : ", ") + destination.identity.label;
+  }
+  return core::not_found(name + " is not a source or destination to which this applies" +
+                         (labels.empty() ? "; there are no flows" : "; the labels are " + labels));
+}
+
+Result<std::vector<core::CursorRow>> Pipeline::Impl::destinations_named(const std::string& name) const {
+  std::vector<core::CursorRow> found;
+  for (const auto& spec : specs)
+    for (auto& cursor : configured.at(spec.action)->flow.cursors()) {
+      if (cursor.parked || (name != spec.action && name != cursor.identity.label)) continue;
+      if (spec.write_through) return core::conflict("RabbitMQ holds the messages of " + name + ", and this applies only to the journal");
+      found.push_back(std::move(cursor));
+    }
+  return found;
+}
+
+Result<void> Pipeline::Impl::change_sources(const std::vector<core::RowId>& ids, const std::function<Result<core::Transaction>()>& change) {
+  for (const auto id : ids) {
+    std::unique_lock lock(mutex);
+    const auto removed = readers.extract(id);
+    lock.unlock();  // its destructor waits for the source
+  }
+  auto changed = change();
+  if (const auto committed = changed ? environment.journal.commit(changed.value()) : core::ok(); !committed) changed = committed.error();
+  if (changed) apply(changed.value());
+  if (!ids.empty()) {
+    FLEXI_TRY(configure(specs, {}));
+  }
+  FLEXI_TRY(changed);
+  return core::ok();
+}
+
+Result<std::vector<std::string>> Pipeline::set_paused(const std::string& name, bool paused) {
+  std::lock_guard lock(impl_->administration);
+  const std::string reason =
+      paused ? "an operator paused it at " + core::to_rfc3339(std::chrono::floor<std::chrono::seconds>(impl_->environment.scheduler.now())) : "";
+  core::Transaction transaction;
+  std::vector<std::string> labels;
+  std::vector<core::RowId> sources;
+  for (const auto& source : impl_->sources) {
+    const auto& label = source.spec.identity.label;
+    if (name != label && (paused || name != source.action)) continue;
+    if (impl_->readers.contains(source.id) == paused) sources.push_back(source.id), transaction.pauses.push_back({source.id, reason});
+    labels.push_back(label);
+  }
+  const auto destinations = impl_->destinations_named(name);
+  if (!destinations && labels.empty()) return destinations.error();
+  for (const auto& cursor : destinations ? destinations.value() : std::vector<core::CursorRow>()) {
+    transaction.pauses.push_back({cursor.id, reason});
+    labels.push_back(cursor.identity.label);
+  }
+  if (labels.empty()) return impl_->unknown_endpoint(name);
+  FLEXI_TRY(impl_->change_sources(sources, [&transaction] { return transaction; }));
+  for (const auto& pause : transaction.pauses)
+    if (const auto sender = impl_->senders.find(pause.endpoint); !paused && sender != impl_->senders.end()) sender->second->retry_now();
+  impl_->environment.log.info(paused ? "paused" : "resumed", {{"label", name}});
+  return labels;
+}
+
+Result<std::vector<std::string>> Pipeline::retry_now(const std::string& name) {
+  std::lock_guard lock(impl_->administration);
+  std::vector<std::string> labels;
+  for (const auto& source : impl_->sources) {
+    const auto reader = impl_->readers.find(source.id);
+    if (reader == impl_->readers.end() || (name != source.spec.identity.label && name != source.action)) continue;
+    reader->second->retry_now();
+    labels.push_back(source.spec.identity.label);
+  }
+  const auto destinations = impl_->destinations_named(name);
+  if (!destinations && labels.empty()) return destinations.error();
+  for (const auto& cursor : destinations ? destinations.value() : std::vector<core::CursorRow>()) {
+    if (!cursor.paused.empty() && name == cursor.identity.label) return core::conflict(name + " is paused: resume it instead");
+    impl_->senders.at(cursor.id)->retry_now();
+    labels.push_back(cursor.identity.label);
+  }
+  if (labels.empty()) return impl_->unknown_endpoint(name);
+  return labels;
+}
+
+Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
+  std::lock_guard lock(impl_->administration);
+  const auto found = std::ranges::find(impl_->sources, label, [](auto& source) { return source.spec.identity.label; });
+  if (found == impl_->sources.end()) return impl_->unknown_endpoint(label);
+  const auto source = *found;
+  if (source.spec.reset == SourceSpec::Reset::impossible)
+    return core::conflict(label + " cannot be reset: its server keeps no history, or its `group` may be shared (name a new group instead)");
+  if (new_ids && !source.spec.id_field.empty()) return core::conflict(label + " takes its ids from `id=`, so they cannot be new");
+  auto& journal = impl_->environment.journal;
+  return impl_->change_sources({source.id}, [&]() -> Result<core::Transaction> {
+    FLEXI_TRY(const auto stored, journal.load());
+    core::Transaction transaction{.sources = {*std::ranges::find(stored.sources, source.id, &core::SourceRow::id)}};
+    auto& row = transaction.sources.front();
+    const auto generation = std::to_string(core::to_unix_micros(impl_->environment.scheduler.now()) / 1000);
+    row.checkpoint.clear();
+    if (source.spec.reset == SourceSpec::Reset::reader) row.reader = source.spec.reader(row.first_action) + "-" + generation;
+    if (new_ids) row.id_seed += "\n" + generation, row.first_display += "~" + generation, row.digest_ids_left = 0;
+    FLEXI_TRY(transaction.seen, journal.load_seen(row.id));
+    for (auto& seen : transaction.seen) seen.ids.clear();
+    impl_->environment.log.warning("a source is read again from its beginning", {{"label", label}, {"new_ids", new_ids}});
+    return transaction;
+  });
+}
+
+}  // namespace flexi::pipeline

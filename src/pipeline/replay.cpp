@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of Pipeline that appends retained messages again, for one destination. Each step is one transaction.
+#include <algorithm>
+
+#include "pipeline/ids.hpp"
+#include "pipeline/message_filter.hpp"
+#include "pipeline/pipeline_impl.hpp"
+
+namespace flexi::pipeline {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::milliseconds kReplayTime{2000};
+constexpr std::size_t kReplayStepRecords = 4096;
+
+/// Copies are left out, so that each message is replayed once. So are those that the destination will get anyway.
+bool is_replayable(const StateReader& states, core::RowId to, const core::BatchRow& row, core::Offset offset, const core::Entry& entry) {
+  return !entry.is_copy && entry.defect.empty() && !(std::ranges::count(row.targets, to) > 0 && states.is_waiting(to, offset));
+}
+
+Result<void> append_copies(Flow& flow, const core::Batch& records, core::RowId to, bool new_ids) {
+  const auto writes = flow.lock_writes();
+  core::Transaction transaction;
+  Appender appender(flow, transaction);
+  const auto base = new_ids ? flow.environment().scheduler.random() : 0;
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    auto entry = records[i];
+    entry.is_copy = true;
+    if (new_ids) {
+      entry.text_id = entry.key_scope = {}, entry.id_from_caller = false, entry.expires_at = {};
+      entry.position_id = position_id(base, i, entry.record);
+      appender.add(entry, 0, {to});
+    } else {
+      FLEXI_TRY(appender.add_again(entry, to));
+    }
+  }
+  transaction.change(to).added.accepted += std::ssize(records);
+  appender.finish();
+  return flow.commit(transaction);
+}
+
+/// @param range becomes what is left of it
+Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, const ReplayOrder& order, const core::CallContext& budget,
+                         core::Journal::Scan& range, ReplayProgress& progress) {
+  const auto quota = flow.quota();
+  progress.is_full = quota.full && !order.count_only;
+  if (progress.is_full) return core::ok();
+  const auto room =
+      std::min<std::size_t>(kReplayStepRecords,
+                            flow.environment().limits.max_messages - std::min<std::int64_t>(quota.messages, flow.environment().limits.max_messages));
+  StateReader states(flow);
+  core::Batch records;
+  FLEXI_TRY(range, scan_matches(flow, range, query, states, budget, [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
+              if (!is_replayable(states, to, row, offset, entry)) return true;
+              if (order.count_only) return ++progress.messages, true;
+              records.add(with_context(entry, row));
+              return records.size() < room && records.bytes().size() < kMaxBatchBytes;
+            }));
+  if (records.empty()) return core::ok();
+  FLEXI_TRY(append_copies(flow, records, to, order.new_ids));
+  progress.messages += records.size();
+  return core::ok();
+}
+
+}  // namespace
+
+Result<ReplayProgress> Pipeline::replay_messages(MessageQuery query, const ReplayOrder& order) {
+  std::lock_guard lock(impl_->administration);
+  FLEXI_TRY(auto destinations, impl_->destinations_named(order.to));
+  std::erase_if(destinations, [&order](auto& row) { return row.identity.label != order.to; });
+  if (destinations.empty()) return impl_->unknown_endpoint(order.to);
+  auto& flow = impl_->flow(destinations.front().flow);
+  if (const auto action = flow.row().action; !query.action.empty() && query.action != action)
+    return core::invalid_argument("messages are replayed within their action, and " + order.to + " belongs to " + action);
+  if (const auto cursors = flow.cursors();
+      !query.destination.empty() && std::ranges::count(cursors, query.destination, [](auto& row) { return row.identity.label; }) == 0)
+    return impl_->unknown_endpoint(query.destination);
+
+  FLEXI_TRY(const auto cursor, parse_numbers(order.cursor));
+  core::Journal::Scan range{.flow = flow.id(), .end = flow.row().end};
+  if (cursor.size() == 2) range.first = cursor[0], range.end = std::min(range.end, cursor[1]);
+  else if (!cursor.empty()) return core::invalid_argument("the cursor must be one that an earlier answer gave");
+  const auto end = "." + std::to_string(range.end);
+  ReplayProgress progress{.start = "0" + end};
+  const auto budget = core::CallContext::with_timeout(kReplayTime);
+  while (range.first < range.end && !progress.is_full && !budget.expired()) {
+    const auto before = range;
+    if (const auto stepped = replay_step(flow, destinations.front().id, query, order, budget, range, progress); !stepped) {
+      if (progress.messages == 0) return stepped.error();
+      range = before;  // the caller must learn how far it got; its next call meets the error
+      break;
+    }
+  }
+  if (range.first < range.end) progress.cursor = std::to_string(range.first) + end;
+  return progress;
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "services/broker/destination_options.hpp"
+
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::services::broker {
+
+void ActionRetryOptions::describe(runtime::OptionVisitor& v) {
+  v.field("attempts", attempts, "Attempts in all before it is a dead letter; 0: as set for all", {.least = 0, .most = 1000});
+  v.field("first", first, "Pause before the second attempt; each further one is longer; 0: as set for all", {.least = 0, .most = std::chrono::hours(24)});
+  v.field("longest", longest, "The longest pause; 0: as set for all", {.least = 0, .most = std::chrono::hours(24 * 7)});
+}
+
+runtime::Problems ActionRetryOptions::validate() const {
+  auto problems = runtime::check_fields(*this);
+  if (longest.count() > 0 && first > longest) problems.push_back({"longest", "must not be shorter than first"});
+  return problems;
+}
+
+void OAuthOptions::describe(runtime::OptionVisitor& v) {
+  v.field("token_url", token_url, "The token endpoint");
+  v.field("client_id", client_id, "The client's id");
+  v.field("client_secret", client_secret, "The client's secret");
+  v.field("scope", scope, "Scopes, separated by spaces");
+  v.field("audience", audience, "The audience, for servers that require one");
+  v.field("login", login, "Where the client's id and secret are sent", {.one_of = "basic, body"});
+}
+
+void DestinationOptions::describe(runtime::OptionVisitor& v) {
+  v.field("when", when, "Replaces the action's filter");
+  v.field("shape", shape, "Replaces the action's shape");
+  v.group("retry", "Replaces the action's retries", retry);
+  v.field("timeout", timeout, "How long one attempt may take", {.least_bare = 100, .least = 0, .most = std::chrono::minutes(10)});
+  v.field("rate", rate, "The most requests per second", {.least = 0, .most = 1'000'000});
+  v.field("concurrency", concurrency, "The most requests in flight", {.least = 0, .most = 1024});
+  v.field("ordered", ordered, "Send one request at a time, in order");
+  v.field("method", method, "The HTTP method", {.one_of = "post, put, patch"});
+  v.field("secret_file", secret_file, "Replaces the action's signing secret");
+  v.field("batch", batch, "The most messages in one request, as JSON Lines", {.least = 0, .most = 4096});
+  v.group("oauth", "OAuth 2 client credentials", oauth);
+}
+
+core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddress& entry, const CustomActionOptions& action) {
+  DestinationOptions options{.when = action.when,
+                             .shape = action.shape,
+                             .retry = action.retry,
+                             .secret_file = action.secret_file,
+                             .headers = entry.headers,
+                             .public_only = action.public_only};
+  if (entry.settings.empty()) return options;
+  auto problems = runtime::read_settings(entry, [&options](runtime::OptionVisitor& v) { options.describe(v); });
+  runtime::append_problems(problems, "retry", options.retry.validate());
+  const auto& oauth = options.oauth;
+  runtime::append_problems(problems, "oauth", runtime::check_fields(oauth));
+  if (!(oauth.token_url + oauth.client_id + oauth.client_secret + oauth.scope + oauth.audience).empty() &&
+      (oauth.token_url.empty() || oauth.client_id.empty() || oauth.client_secret.empty()))
+    problems.push_back({"oauth", "requires token_url, client_id and client_secret"});
+  if (options.concurrency > 1 && (options.ordered || options.batch > 0))
+    problems.push_back({"concurrency", "must not be set with ordered or batch, which send one request at a time"});
+  if (!problems.empty()) return core::invalid_argument(problems.front().path + " " + problems.front().message);
+  return options;
+}
+
+}  // namespace flexi::services::broker

@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The page with flows: controls, search and tail, dead-letter groups and the map; and the search aids of the Log and Mail views."""
+
+import pytest
+from flow_support import REJECTED, action, append, expect_lines, make_webhook, serve, until  # noqa: F401
+from page_support import HOSTILE, Page, driver  # noqa: F401
+from selenium.webdriver.common.keys import Keys
+
+ORDERS = action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=[{"name": "archive", "url": "file:out"}])
+
+
+@pytest.fixture
+def visit(driver):
+    pages = []
+
+    def open_page(server, at):
+        pages.append(Page(driver, server.url, at=at))
+        return pages[-1]
+
+    yield open_page
+    pages[-1].leave()
+
+
+def press(page, selector, times=1):
+    element = until(lambda: page.all(selector), f"{selector} is there")[0]
+    for _ in range(times):
+        element.send_keys(Keys.ENTER)
+
+
+def test_pause_resume_and_reset_by_keyboard(serve, visit, tmp_path):
+    append(tmp_path / "in", ["one"])
+    server = serve(ORDERS)
+    page = visit(server, "#/flows")
+    press(page, '[aria-label="Pause: orders@archive"]')
+    until(lambda: page.focused().text == "Resume", "the button keeps the focus")
+    assert len(server.rows("destinations", "paused")) == 1
+    page.press(Keys.ENTER)
+    expect_lines(tmp_path / "out", ["one"])
+    press(page, '[aria-label="Reset position: orders@shop"]')
+    page.all("dialog input")[0].send_keys(Keys.SPACE)
+    press(page, "dialog [type=submit]")
+    expect_lines(tmp_path / "out", ["one", "one"])
+    until(lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "2"])[1], "the chart has both")
+
+
+def test_the_tail_shows_payloads_as_text(serve, visit, tmp_path):
+    append(tmp_path / "in", ["evil one"])
+    page = visit(serve(ORDERS), "#/flows/messages?q=EVIL")
+    until(lambda: page.texts("#messages-list mark") == ["evil"], "the match is marked")
+    page.click("messages-live")
+    append(tmp_path / "in", ["other", HOSTILE])
+    until(lambda: len(page.all("#messages-list a")) == 2, "the new match arrives")
+    press(page, "#messages-list a")
+    until(lambda: page.text("message-payload"), "it opens")
+    page.check_harmless()
+    page.check_widths()
+
+
+def test_thirty_equal_failures_are_one_row(serve, make_webhook, visit):
+    webhook = make_webhook(REJECTED)
+    server = serve(action(to=[{"name": "erp", "url": webhook.url}]) + action("refunds", to=[{"name": "bank", "url": webhook.url}]))
+    for number in range(30):
+        server.send(number)
+    server.send(0, "refunds")
+    server.expect_dead_letters(31)
+    page = visit(server, "#/failed")
+    until(lambda: page.texts(".group-count") == ["30", "1"], "there are two groups")
+    page.check_accessible()
+    webhook.always = None
+    press(page, ".letter-group:last-child a")
+    until(lambda: len(page.all(".letter")) == 1 and page.texts(".group-count") == ["1"], "the list has only that group")
+    press(page, ".view-head .risky", times=2)
+    server.expect_ledger(discarded=1, dead_lettered=30)
+    page.go("#/failed")
+    until(lambda: page.texts(".group-count") == ["30"], "the other group is left")
+    press(page, ".letter-group button", times=2)
+    server.expect_ledger(discarded=1, stored=30)
+
+
+def test_the_map_has_a_row_for_each_of_thirty_actions(serve, visit):
+    names = [f"flow{number:02}" for number in range(30)]
+    server = serve("".join(action(name, sources=[{"name": f"in-{name}", "url": "cron:0 7 24 12 *"}], to=[f"file:{name}"]) for name in names))
+    page = visit(server, "#/system")
+    rows = until(lambda: page.texts(".flow-row"), "the map is drawn")
+    assert [(row.split()[0], row.split()[3]) for row in rows] == [(f"in-{name}", name) for name in names]
+    assert len(page.all(".services .service")) == 3
+    assert "amqp" not in page.texts(".system-map")[0]
+    page.check_widths()
+
+
+def test_the_log_has_a_histogram_and_marks_matches(serve, visit):
+    server = serve()
+    for text in ("Café <b>open</b>", "cafe closed", "other"):
+        server.send({"name": "event", "data": text}, "log", ack="stored")
+    page = visit(server, "#/log?q=CAFE")
+    until(lambda: page.texts("#log-list mark") == ["cafe", "Café"], "matches are marked")
+    until(lambda: "2 entries" in page.text("log-histogram"), "the histogram counts them")
+    page.all('#log-histogram [data-value]:not([data-value="0"])')[-1].click()
+    until(lambda: "until=" in page.driver.current_url and page.entries(), "a bar selects its time")
+
+
+def test_mails_are_searched_marked_as_read_and_deleted(serve, visit):
+    server = serve()
+    for subject in ("Invoice 1", "Invoice 2", *(f"Welcome {number}" for number in range(60))):
+        server.send({"to": "you@example.com", "subject": subject, "message": "text"}, "mail", ack="stored")
+    page = visit(server, "#/mail")
+    page.type("mail-search", "invoice")
+    until(lambda: page.texts(".mail-row.unread strong") == ["Invoice 2", "Invoice 1"], "mails beyond the first page are found")
+    press(page, ".mail-row")
+    until(lambda: page.texts(".mail-row.unread strong") == ["Invoice 1"], "the open one is read")
+    page.click("mail-unread")
+    until(lambda: page.texts(".mail-row strong") == ["Invoice 1"], "only the unread one is listed")
+    press(page, "#mail-delete-matches", times=2)
+    until(lambda: page.text("mail-outcome") == "1 mail deleted.", "only the match is deleted")
+    page.click("mail-unread")
+    page.type("mail-search", "")
+    press(page, "#mail-delete-all", times=2)
+    until(lambda: page.text("mail-outcome") == "61 mails deleted.", "all are deleted")
+    assert server.get("/mails") == []

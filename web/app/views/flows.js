@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Flows view: the overview at `#/flows`, and the message search at `#/flows/messages`.
+
+import { h, notify, viewHead } from "../dom.js";
+import { flowOverview } from "../flow-overview.js";
+import { flowSearch } from "../flow-search.js";
+import { signInCard } from "../sign-in-card.js";
+import { texts } from "../texts.js";
+
+const words = texts.flows;
+
+/**
+ * @param {HTMLElement} root
+ * @param {import("../flow-search.js").Address & {go: (address: string) => void}} address
+ */
+export function mount(root, { go, ...first }) {
+  const links = [["#/flows", words.overview], ["#/flows/messages", words.messages]].map(([href, text]) => h("a", { className: "button ghost", href }, text));
+  const notice = h("p", { className: "notice slim", id: "flows-notice", role: "status", hidden: true });
+  const result = h("p", { className: "notice slim", id: "flows-result", role: "status", hidden: true });
+  const content = h("div");
+  /** @type {{element: HTMLElement, update?: (address: import("../flow-search.js").Address) => void, leave: () => void} | undefined} */
+  let part;
+  let searching = false;
+
+  /** @param {string} text @param {string} [tone] */
+  function tell(text, tone = "good") {
+    result.dataset.tone = tone;
+    notify(result, text);
+  }
+
+  /** @param {{status?: number, message: string}} [answer] */
+  function failed(answer) {
+    if (answer?.status !== 401 && answer?.status !== 403) return notify(notice, answer && words.unreadable(answer.message));
+    part?.leave();
+    part = undefined;
+    content.replaceChildren(signInCard(words.why, answer));
+  }
+
+  /** @param {import("../flow-search.js").Address} address */
+  function update({ path: [section, ...path], query }) {
+    if (!part || searching !== (section === "messages")) {
+      searching = section === "messages";
+      part?.leave();
+      part = searching ? flowSearch(go, tell, failed) : flowOverview(tell, failed);
+      content.replaceChildren(part.element);
+      links.forEach((link, index) => link.setAttribute("aria-current", String(index === Number(searching))));
+      tell("");
+    }
+    part.update?.({ path, query });
+  }
+
+  root.append(viewHead(words.title, words.about, ...links), notice, result, content);
+  update(first);
+  return { update, leave: () => part?.leave() };
+}
