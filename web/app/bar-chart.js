@@ -12,16 +12,22 @@ const clock = (at, withDay) => new Date(at).toLocaleString([], { ...(withDay ? {
 /**
  * @param {string} title
  * @param {{tone?: string, chosen?: (bar: Bar) => void}} options `chosen` is called for a click on a bar
- * @returns {{element: HTMLElement, show: (bars: Bar[], summary: string) => void}}
+ * @returns {{element: HTMLElement, show: (bars: Bar[], summary: string) => void, clear: (why: string) => void}}
  */
 export function barChart(title, { tone = "accent", chosen } = {}) {
   const summary = h("span", { className: "hint number" });
-  const plot = h("div", { className: "bars", role: "img", "data-tone": tone });
+  const plot = h("div", { className: "bars", role: "img", "aria-label": title, "data-tone": tone });
   const axis = h("div", { className: "bar-axis hint", "aria-hidden": "true" });
   const element = h("figure", { className: "bar-chart" }, h("figcaption", {}, h("strong", {}, title), summary), plot, axis);
   plot.classList.toggle("clickable", Boolean(chosen));
   return {
     element,
+    clear(why) {
+      summary.textContent = why;
+      plot.setAttribute("aria-label", title);
+      plot.replaceChildren();
+      axis.replaceChildren();
+    },
     show(bars, text) {
       const highest = Math.max(0, ...bars.map(({ value }) => value));
       const [start, end] = [bars[0].start, bars[bars.length - 1].end];

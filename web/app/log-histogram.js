@@ -7,6 +7,7 @@ import { texts } from "./texts.js";
 
 const minute = 60000;
 const mostBars = 30;
+const countsAtOnce = 3;
 const widths = [1, 2, 5, 15, 60, 180, 720, 1440, 10080, 43200].map((minutes) => minutes * minute);
 
 /**
@@ -25,19 +26,27 @@ export function logHistogram(chosen) {
     const until = Date.parse(filters.get("until") ?? "") || now;
     const since = Math.min(Date.parse(filters.get("since") ?? "") || until - 120 * minute, until - 1);
     const width = widths.find((each) => (until - since) / each <= mostBars) ?? Math.ceil((until - since) / mostBars);
+    /** @type {import("./bar-chart.js").Bar[]} */
     const bars = [];
-    const counted = new Map();
     for (let start = Math.floor(since / width) * width; start < until; start += width) {
-      const bar = { start: filters.has("since") ? Math.max(start, since) : start, end: filters.has("until") ? Math.min(start + width, until) : start + width };
-      const query = new URLSearchParams(filters);
-      query.set("since", new Date(bar.start).toISOString());
-      query.set("until", new Date(bar.end).toISOString());
-      const value = known.get(`${query}`) ?? (await administer("GET", `/logs/count?${query}`, undefined, { quiet: true, patience: 1000 })).data?.count;
+      bars.push({
+        start: filters.has("since") ? Math.max(start, since) : start,
+        end: filters.has("until") ? Math.min(start + width, until) : start + width,
+        value: 0,
+      });
+    }
+    const counted = new Map();
+    /** @param {import("./bar-chart.js").Bar} bar @returns {Promise<boolean>} whether it has its value */
+    async function count(bar) {
+      const query = new URLSearchParams({ ...Object.fromEntries(filters), since: new Date(bar.start).toISOString(), until: new Date(bar.end).toISOString() });
+      bar.value = known.get(`${query}`) ?? (await administer("GET", `/logs/count?${query}`, undefined, { quiet: true, patience: 1000 })).data?.count;
+      if (bar.end < now - minute) counted.set(`${query}`, bar.value);
+      return bar.value !== undefined;
+    }
+    for (let first = 0; first < bars.length; first += countsAtOnce) {
+      const complete = (await Promise.all(bars.slice(first, first + countsAtOnce).map(count))).every(Boolean);
       if (signal.aborted) return;
-      chart.element.hidden = value === undefined;
-      if (value === undefined) return;
-      if (bar.end < now - minute) counted.set(`${query}`, value);
-      bars.push({ ...bar, value });
+      if (!complete) return chart.clear(texts.log.noHistogram);
     }
     known = counted;
     chart.show(bars, texts.log.count(bars.reduce((sum, { value }) => sum + value, 0), false));

@@ -69,7 +69,9 @@ function wire() {
 function arrowsOf(model) {
   const clients = model.listening.map(({ via }) => ({ from: `client ${via}`, to: "broker", rate: 0, well: true }));
   const out = model.ways.map(({ via, rate, well }) => ({ from: "broker", to: `way ${via}`, rate, well }));
-  const on = model.services.flatMap(({ name, ways }) => ways.map((way) => ({ from: `way ${way.via}`, to: `${name} ${way.via}`, rate: way.calls_per_second_10s, well: way.state === "healthy" })));
+  // Each label names its transport, so an idle one needs no arrow, and many services make no tangle.
+  const on = model.services.flatMap(({ name, ways }) => ways.map((way) => ({ from: `way ${way.via}`, to: `${name} ${way.via}`, rate: way.calls_per_second_10s, well: way.state === "healthy" })))
+    .filter(({ rate, well }) => rate > 0 || !well);
   const kept = model.stores.flatMap(({ key, services, well }) => [...services].map((name) => ({ from: name, to: `store ${key}`, rate: 0, well })));
   return [...clients, ...out, ...on, ...kept];
 }
