@@ -106,6 +106,10 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
     FLEXI_TRY(const auto stored, journal.load());
     core::Transaction transaction{.sources = {*std::ranges::find(stored.sources, source.id, &core::SourceRow::id)}};
     auto& row = transaction.sources.front();
+    // One delivery must not hold an id twice.
+    for (const auto& cursor : impl_->flow(row.flow).cursors())
+      if (!new_ids && !cursor.parked && cursor.counts.pending > 0)
+        return core::conflict(cursor.identity.label + " still has a backlog, which would hold messages twice: reset once it has drained, or with new ids");
     const auto generation = std::to_string(core::to_unix_micros(impl_->environment.scheduler.now()) / 1000);
     row.checkpoint.clear();
     if (source.spec.reset == SourceSpec::Reset::reader) row.reader = source.spec.reader(row.first_action) + "-" + generation;

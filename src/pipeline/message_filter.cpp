@@ -49,6 +49,15 @@ bool needs_no_escapes(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && (std::isalnum(c) || c == '-' || c == '_' || c == ' '); });
 }
 
+/// The characters that JSON must escape; PHP also escapes slashes.
+std::string with_backslashes(std::string_view word, bool slashes) {
+  std::string out;
+  for (const char c : word) out.append(c == '"' || c == '\\' || (c == '/' && slashes) ? "\\" : "") += c;
+  return out;
+}
+
+}  // namespace
+
 Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row, core::Offset offset, const core::Entry& entry) {
   for (const auto cursor : row.targets) {
     if (!query.destination.empty() && states.label_of(cursor) != query.destination) continue;
@@ -59,14 +68,14 @@ Result<bool> matches_states(const MessageQuery& query, StateReader& states, cons
   return false;
 }
 
-}  // namespace
-
 ContentFilter::ContentFilter(const MessageQuery& query) : query_(query) {
   std::istringstream text(query.text);
   for (std::string word; text >> word;) {
     lower_ascii(word);
     auto& spellings = words_.emplace_back(1, word);
-    if (auto escaped = with_unicode_escapes(word); escaped != word) spellings.push_back(std::move(escaped));
+    for (const auto& quoted : {with_backslashes(word, false), with_backslashes(word, true)})
+      for (const auto& spelling : {quoted, with_unicode_escapes(quoted)})
+        if (std::ranges::count(spellings, spelling) == 0) spellings.push_back(spelling);
   }
   for (const auto& literal : {query.key, query.field_value})
     if (needs_no_escapes(literal)) required_.push_back(literal);

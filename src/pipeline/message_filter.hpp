@@ -61,6 +61,9 @@ class StateReader {
   core::Offset first_waiting_;
 };
 
+/// The conditions of a query that concern a record's destinations and its states there.
+core::Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row, core::Offset offset, const core::Entry& entry);
+
 /// Calls `visit` for each record of the range that matches the query, until it returns false or the time is over.
 /// @return the rest of the range, which is empty if all of it was read
 using MatchVisitor = std::function<core::Result<bool>(const core::BatchRow& row, core::Offset offset, const core::Entry& entry)>;

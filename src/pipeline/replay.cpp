@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The part of Pipeline that appends retained messages again, for one destination. Each step is one transaction.
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "pipeline/ids.hpp"
 #include "pipeline/message_filter.hpp"
@@ -19,6 +21,67 @@ constexpr std::size_t kReplayStepRecords = 4096;
 bool is_replayable(const StateReader& states, core::RowId to, const core::BatchRow& row, core::Offset offset, const core::Entry& entry) {
   return !entry.is_copy && entry.defect.empty() && !(std::ranges::count(row.targets, to) > 0 && states.is_waiting(to, offset));
 }
+
+/// After a reset of a source, the journal holds its records twice under one id. This finds the second reading of a record whose first one matches too.
+class RereadFilter {
+ public:
+  RereadFilter(const Flow& flow, const MessageQuery& query, StateReader& states) : flow_(flow), query_(query), states_(states) {}
+
+  Result<bool> is_repeat(const core::BatchRow& row, const core::Entry& entry) {
+    if (!entry.text_id.empty()) return false;
+    if (std::exchange(row_, row.first) != row.first) {
+      FLEXI_TRY(overlaps_, has_overlap(row));
+    }
+    if (!overlaps_) return false;
+    const auto id = std::pair(entry.position_id.position, entry.position_id.checksum);
+    if (earlier_.contains(id)) return true;
+    FLEXI_TRY(const auto batches, earlier_batches(id.first));
+    earlier_.clear();
+    for (const auto first : batches) {
+      FLEXI_TRY(remember(first));
+    }
+    return earlier_.contains(id);
+  }
+
+ private:
+  Result<std::vector<core::Offset>> earlier_batches(std::uint64_t position) const {
+    FLEXI_TRY(const auto spans, flow_.environment().journal.find_spans(position));
+    std::vector<core::Offset> batches;
+    for (const auto& span : spans)
+      if (span.flow == flow_.id() && span.batch < row_) batches.push_back(span.batch);
+    return batches;
+  }
+
+  Result<bool> has_overlap(const core::BatchRow& row) const {
+    Spans spans;
+    for (std::size_t i = 0; i < row.batch->size(); ++i)
+      if (const auto entry = (*row.batch)[i]; entry.text_id.empty()) spans.add(entry.position_id.position);
+    for (const auto [low, high] : spans.all())
+      for (const auto position : {low, high}) {
+        FLEXI_TRY(const auto batches, earlier_batches(position));
+        if (!batches.empty()) return true;
+      }
+    return false;
+  }
+
+  Result<void> remember(core::Offset first) {
+    FLEXI_TRY(const auto row, flow_.environment().journal.read(flow_.id(), first));
+    if (!row || row->first != first || row->appended_at < query_.since) return core::ok();
+    for (std::size_t i = 0; i < row->batch->size(); ++i) {
+      const auto entry = (*row->batch)[i];
+      FLEXI_TRY(const bool matches, matches_states(query_, states_, *row, first + i, entry));
+      if (matches && entry.text_id.empty()) earlier_.emplace(entry.position_id.position, entry.position_id.checksum);
+    }
+    return core::ok();
+  }
+
+  const Flow& flow_;
+  const MessageQuery& query_;
+  StateReader& states_;
+  core::Offset row_ = UINT64_MAX;  ///< the first offset of the batch that `overlaps_` describes
+  bool overlaps_ = false;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> earlier_;
+};
 
 Result<void> append_copies(Flow& flow, const core::Batch& records, core::RowId to, bool new_ids) {
   const auto writes = flow.lock_writes();
@@ -51,9 +114,12 @@ Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, 
       std::min<std::size_t>(kReplayStepRecords,
                             flow.environment().limits.max_messages - std::min<std::int64_t>(quota.messages, flow.environment().limits.max_messages));
   StateReader states(flow);
+  RereadFilter rereads(flow, query, states);
   core::Batch records;
   FLEXI_TRY(range, scan_matches(flow, range, query, states, budget, [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
               if (!is_replayable(states, to, row, offset, entry)) return true;
+              FLEXI_TRY(const bool is_repeat, rereads.is_repeat(row, entry));
+              if (is_repeat) return true;
               if (order.count_only) return ++progress.messages, true;
               records.add(with_context(entry, row));
               return records.size() < room && records.bytes().size() < kMaxBatchBytes;

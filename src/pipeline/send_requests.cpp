@@ -31,12 +31,15 @@ std::size_t key_hash_of(const core::Entry& entry) {
 
 bool may_pass(core::ErrorKind kind) { return core::is_transient(kind) || kind == core::ErrorKind::internal || kind == core::ErrorKind::cancelled; }
 
-/// A value that is not JSON becomes a `$message` envelope.
+/// A value that is not JSON, or that looks like an envelope, becomes a `$message` envelope.
 Result<std::string> json_line_of(const core::Request& request) {
   FLEXI_TRY(auto content, drivers::wire::content_of(*request.payload.get_if<core::Json>()));
-  auto line = runtime::is_json(content.bytes) ? std::move(content.bytes) : drivers::wire::payload_of({.bytes = std::move(content.bytes)}).text;
-  std::erase_if(line, [](char c) { return c == '\n' || c == '\r'; });
-  return line + "\n";
+  if (auto& json = content.bytes; runtime::is_json(json)) {
+    std::erase_if(json, [](char c) { return c == '\n' || c == '\r'; });
+    json.erase(json.find_last_not_of(" \t") + 1).erase(0, json.find_first_not_of(" \t"));
+    content.type.clear();
+  }
+  return drivers::wire::payload_of({.bytes = std::move(content.bytes), .type = std::move(content.type)}).text + "\n";
 }
 
 }  // namespace

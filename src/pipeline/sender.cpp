@@ -134,7 +134,12 @@ Result<void> Sender::fill_window(std::size_t max_records, std::size_t max_bytes,
     oldest_ = retry_at_ = Timestamp{};
     flow_.waiters().set_outage({});
   } else {
-    oldest_ = window_.items().front().row->appended_at;
+    const auto& oldest = window_.items().front();
+    // After a restart, the next attempt may be an hour away.
+    if (oldest_.exchange(oldest.row->appended_at) == Timestamp{} && oldest.failures && oldest.outcome == Outcome::pending) {
+      std::lock_guard lock(mutex_);
+      if (last_error_.empty()) failure_ = oldest.failures->reason;
+    }
   }
   return core::ok();
 }

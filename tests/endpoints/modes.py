@@ -34,6 +34,14 @@ class Server:
             eventually(lambda: is_settled(client.get("/ledger").json()["data"]), "the ledger adds up with nothing in flight")
         self.stop()
 
+    def reset_source(self, delivered):
+        """Resets the source once that many messages are delivered, and waits until they have been read and delivered again."""
+        with self.instance.client() as client:
+            eventually(lambda: client.get("/ledger").json()["data"]["stored"] == delivered, "the first reading is delivered")
+            answer = client.post("/sources/reset", json={"label": client.get("/sources").json()["data"][0]["label"]})
+            assert answer.status_code == 200, answer.text
+            eventually(lambda: client.get("/ledger").json()["data"]["stored"] == 2 * delivered, "the second reading is delivered")
+
     def kill(self):
         self.close()
         assert self.process.returncode == -signal.SIGKILL, f"the server ended with {self.process.returncode} before it was killed\n{self.said()}"

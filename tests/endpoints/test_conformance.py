@@ -212,6 +212,27 @@ def test_our_process_is_killed_while_messages_go_out(system, run, tmp_path):
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
+@in_modes("embedded")
+def test_a_reset_source_is_read_again_under_its_ids(system, run, tmp_path):
+    if not system.resumes or system.scheme in ("amqp", "mqtt"):
+        pytest.skip("it keeps no history")
+    url, out, messages = source_of(system), tmp_path / "out.jsonl", numbered(50)
+    system.put(system.name, messages)
+    with run(tmp_path, url, f"file://{out}") as flow:
+        flow.reset_source(delivered=50)
+    assert lines(out) == bodies(messages)
+
+
+@in_modes("embedded")
+def test_what_a_reset_source_reads_again_is_skipped(system, run, tmp_path):
+    if not system.stores_once or system.scheme == "kafka":
+        pytest.skip("it does not remember ids")
+    url, messages = destination_of(system), numbered(50)
+    with run(tmp_path, write_lines(tmp_path, messages) + "?follow=yes", url) as flow:
+        flow.reset_source(delivered=50)
+    check_delivered(system, bodies(system.read(system.name)), messages)
+
+
 @in_modes("rabbitmq")
 def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tmp_path):
     """The data folder is set back, as if the process had died between RabbitMQ's confirmation and saving the source's position."""

@@ -45,8 +45,9 @@ def test_a_configured_hmac(serve, tmp_path, scheme, write):
 
     assert [status(BODY), status(BODY + b" ", **{"X-Signature": signed}), status(BODY, **{"X-Signature": signed[:-2]})] == [401] * 3
     assert [status(BODY, **{"X-Signature": signed}) for _ in range(2)] == [200, 200]
-    server.expect_ledger(stored=1)
-    expect_lines(tmp_path / "out", [BODY.decode()])
+    assert status(b"other", **{"X-Signature": write(hmac.digest(SECRET.encode(), b"other", scheme.get("algorithm", "sha256")))}) == 200
+    server.expect_ledger(stored=2)
+    expect_lines(tmp_path / "out", [BODY.decode(), "other"])
 
 
 def test_a_hook_has_its_own_body_limit(serve, tmp_path):

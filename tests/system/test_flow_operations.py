@@ -81,7 +81,9 @@ def test_search_by_state(serve, make_webhook):
         assert search(server, state=state) == search(server, state=state, destination="orders@erp") == [f'"{state}"']
 
 
-@pytest.mark.parametrize("query", [{"state": "lost"}, {"field": "n"}, {"since": "soon"}, {"action": "ordres"}, {"destination": "orders@nowhere"}])
+@pytest.mark.parametrize(
+    "query", [{"state": "lost"}, {"field": "n"}, {"field": "l[1]=2"}, {"since": "soon"}, {"action": "ordres"}, {"destination": "orders@nowhere"}]
+)
 def test_a_wrong_search_is_an_error(server, query):
     answer = server.http.get("/flows/messages", params=query)
     assert answer.status_code in (400, 404)
@@ -126,6 +128,33 @@ def test_a_source_is_reset(server, tmp_path):
     server.cli("sources", "reset", "orders@shop", "--new-ids", "--yes")
     expect_lines(tmp_path / "out", numbered(0, 100) * 2)
     assert len({message["id"] for message in server.get("/flows/messages", limit=500)["messages"]}) == 200
+
+
+def test_a_reset_that_keeps_ids_doubles_nothing(server, tmp_path):
+    server.cli("flows", "pause", "orders")
+    append(tmp_path / "in", numbered(100, 101))
+    server.expect_ledger(in_flight=1)
+    assert "still has a backlog" in server.http.post("/sources/reset", json={"label": "orders@shop"}).json()["message"]
+    server.cli("flows", "resume", "orders")
+    server.expect_ledger(stored=101)
+    server.cli("flows", "pause", "orders@shop")
+    append(tmp_path / "in", numbered(101, 110))
+    since = in_seconds(0).isoformat()
+    server.cli("sources", "reset", "orders@shop", "--yes")
+    server.cli("flows", "resume", "orders@shop")
+    server.expect_ledger(stored=211)
+    assert lines(tmp_path / "out") == numbered(0, 110)
+    for conditions in ([], ["--since", since], ["--state", "delivered"]):
+        assert replay(server, "--to", "orders@archive", "--dry-run", *conditions)["matching"] == 110
+
+
+def test_words_are_found_behind_json_escapes(server, tmp_path):
+    written = r'{"url":"http:\/\/x\/m\u00fcller","path":"C:\\tmp","say":"\"hi\""}'
+    append(tmp_path / "in", [written])
+    server.expect_ledger(stored=101)
+    found = json.loads(server.cli("messages", "search", "http://x/müller", r"C:\tmp", '"hi"', "--json"))
+    assert [message["payload"] for message in found] == [written]
+    assert json.loads(server.cli("messages", "search", "nobody", "müller", "--json")) == []
 
 
 def test_replay_counts_first_and_reaches_only_the_new_destination(server, tmp_path):

@@ -34,7 +34,7 @@ def token(value, seconds=3600):
     return 200, json.dumps({"access_token": value, "token_type": "Bearer", "expires_in": seconds}).encode(), {"Content-Type": "application/json"}
 
 
-@pytest.mark.parametrize("status", [401, 403, 500, 502, 503])
+@pytest.mark.parametrize("status", [307, 401, 403, 408, 500, 502, 503])
 def test_messages_outlast_the_queues_attempts_and_the_destination_is_failing(serve, make_webhook, status):
     webhook = make_webhook((status, b"<html>not now</html>", {}))
     server = serve(erp(webhook))
@@ -66,9 +66,10 @@ def test_a_destination_that_times_out_is_failing(serve, make_webhook):
     assert failures(server, message)[0]["duration_ms"] >= 190
 
 
-def test_retry_after_holds_the_whole_destination(serve, make_webhook):
+@pytest.mark.parametrize("after", ["120", "9" * 20])
+def test_retry_after_holds_the_whole_destination(serve, make_webhook, after):
     webhook, other = make_webhook(), make_webhook()
-    webhook.script.append((429, b"", {"Retry-After": "120"}))
+    webhook.script.append((429, b"", {"Retry-After": after}))
     server = serve(action(to=[{"name": "erp", "url": webhook.url}, {"name": "other", "url": other.url}]))
     server.send(1)
     until(lambda: "held_until" in destination(server), "it is held")
@@ -149,6 +150,7 @@ def test_headers_login_method_and_references(serve, make_webhook, tmp_path):
         ({"headers": {"X-Key": "${file:missing}"}}, "missing"),
         ({"headers": {"X-Key": "a\r\nX-Other: b"}}, "X-Key"),
         ({"headers": {"Content-Length": "3"}}, "Content-Length"),
+        ({"secret_file": "missing"}, "missing"),
         ({"method": "get"}, "post, put"),
         ({"timout": "1s"}, "timeout"),
         ({"ordered": True, "concurrency": 4}, "one request at a time"),
@@ -247,3 +249,40 @@ def test_one_refused_message_of_a_batch_is_the_only_dead_letter(serve, make_webh
     send_while_paused(server, range(4))
     server.expect_ledger(stored=3, dead_lettered=1)
     assert [body.split() for body in received(webhook)[:3]] == [["0", "1", "2", "3"], ["0", "1"], ["0"]]
+
+
+def test_a_batch_wraps_what_is_not_plain_json(serve, make_webhook):
+    webhook = make_webhook()
+    server = serve(erp(webhook, batch=5))
+    lookalike = {"$message": {"text": "a;b"}}
+    table = {"$message": {"type": "text/csv", "text": "a;b"}}
+    send_while_paused(server, [table, {"$message": {"json": lookalike}}, {"$message": {"text": ' {\n"n": 1}\n'}}])
+    server.expect_ledger(stored=3)
+    assert [json.loads(line) for line in received(webhook)[0].splitlines()] == [table, {"$message": {"json": lookalike}}, {"n": 1}]
+
+
+def test_a_reload_reads_references_again(serve, make_webhook, tmp_path):
+    webhook = make_webhook()
+    (tmp_path / "key").write_text("old")
+    server = serve(erp(webhook, headers={"X-Key": "${file:key}"}))
+    (tmp_path / "key").write_text("new")
+    assert [server.http.post("/system/reload").json()["data"]["changed"] for _ in range(2)] == [["orders"], []]
+    server.expect_receipt(server.send({}), "stored")
+    assert webhook.requests[0]["headers"]["x-key"] == "new"
+
+
+def test_a_destination_is_still_failing_after_a_restart(serve, make_webhook):
+    webhook = make_webhook((429, b"", {"Retry-After": "3600"}))
+    server = serve(erp(webhook))
+    message = server.send({})
+    until(lambda: failures(server, message), "it has failed")
+    server.restart()
+    assert "429" in expect_destination(server, state="failing")["because"]
+    assert len(webhook.requests) == 1
+
+
+@pytest.mark.parametrize("seconds", [1.0, "1"])
+def test_an_oauth_token_is_renewed_when_it_expires(serve, make_webhook, seconds):
+    tokens = make_webhook(token("short", seconds))
+    server = serve(erp(make_webhook(), oauth={"token_url": tokens.url, "client_id": "me", "client_secret": "s3cret"}))
+    until(lambda: server.send({}) and len(tokens.requests) >= 2, "another token is fetched")

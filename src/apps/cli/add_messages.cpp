@@ -23,6 +23,7 @@ constexpr unsigned kMessagePage = 500;
 
 struct MessageArguments {
   std::map<std::string, std::string> query{};  ///< by the API's names
+  std::vector<std::string> words{};
   std::string id{}, to{}, cursor{};
   unsigned limit = 50;
   bool payload_only = false, new_ids = false, yes = false, dry_run = false;
@@ -31,6 +32,9 @@ struct MessageArguments {
 /// Times are resolved here, in the local zone and once, so that every request of a command means the same range.
 core::Result<json::object> parameters_of(const MessageArguments& arguments) {
   json::object parameters;
+  std::string words;
+  for (const auto& word : arguments.words) words += word + " ";
+  if (!words.empty()) parameters["q"] = words;
   for (const auto& [name, value] : arguments.query) {
     if (value.empty()) continue;
     parameters[name] = value;
@@ -172,7 +176,7 @@ int replay_flow(const Target& target, const MessageArguments& arguments, json::o
 
 void add_conditions(CLI::App& command, MessageArguments& arguments, bool with_times) {
   auto& query = arguments.query;
-  command.add_option("text", query["q"], "Words that occur in the payload, key or headers");
+  command.add_option("words", arguments.words, "Words that occur in the payload, key or headers");
   command.add_option("--key", query["key"], "Only with this key");
   command.add_option("--field", query["field"], "Only with this JSON field: customer.id=17");
   command.add_option("--id", query["id"], "Only this message");

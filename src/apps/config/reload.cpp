@@ -7,6 +7,7 @@
 #include <set>
 
 #include "runtime/config/config.hpp"
+#include "runtime/config/references.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps {
@@ -76,6 +77,14 @@ core::Error refused(const runtime::Problems& problems) {
 
 }  // namespace
 
+std::map<std::string, std::string> ReloadService::expand(const Settings& settings) {
+  std::map<std::string, std::string> texts;
+  for (const auto& [key, value] : values_of(settings))
+    if (const auto expanded = runtime::expand_references(value); key.starts_with(kActions) && runtime::has_references(value) && expanded)
+      texts[key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size())] += expanded.value();
+  return texts;
+}
+
 core::awaitable<Result<Reply>> ReloadService::handle(core::Request request, core::CallContext context) {
   if (request.action != kReload) return system_.handle(std::move(request), std::move(context));
   auto work = [](ReloadService* self, std::shared_ptr<Result<Reply>> out) -> core::awaitable<void> { *out = co_await self->take(); };
@@ -97,12 +106,16 @@ core::awaitable<Result<Reply>> ReloadService::take() {
   loaded.problems.insert(loaded.problems.end(), files.begin(), files.end());
   Result<std::vector<std::string>> done = std::vector<std::string>();
   if (!loaded.problems.empty()) done = refused(loaded.problems);
-  const auto difference = difference_of(settings_, loaded.settings);
+  auto difference = difference_of(settings_, loaded.settings);
+  auto expanded = expand(loaded.settings);
+  for (const auto& [name, text] : expanded)
+    if (expanded_.contains(name) && expanded_.at(name) != text) difference.changed.insert(name);
   const bool actions = !difference.added.empty() || !difference.changed.empty() || !difference.removed.empty();
   if (done && actions) done = co_await replace_(loaded.settings.actions);
   busy_ = false;
   if (!done) co_return done.error();
   settings_.actions = std::move(loaded.settings.actions);
+  expanded_ = std::move(expanded);
   Reply reply;
   reply.message = !actions ? "the actions are as they were" : "the actions are as the settings say";
   reply.data = to_json(difference, done.value());

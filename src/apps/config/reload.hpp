@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ class ReloadService final : public core::Handler {
  private:
   core::awaitable<core::Result<core::Reply>> take();
   Settings settings_;  ///< as they hold now
+  /// The settings of actions, with the values that their references had when they took effect.
+  static std::map<std::string, std::string> expand(const Settings& settings);
+  std::map<std::string, std::string> expanded_ = expand(settings_);
   const Load load_;
   const Replace replace_;
   core::Handler& system_;

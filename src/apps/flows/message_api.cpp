@@ -52,6 +52,7 @@ Result<pipeline::MessageQuery> read_query(JsonObject& params) {
   if (!query.field.empty()) {
     const auto equals = query.field.find('='), begin = query.field.starts_with("$.") ? std::size_t{2} : 0;
     if (equals == query.field.npos || equals == begin) return core::invalid_argument("field must be PATH=VALUE, such as customer.id=17");
+    if (query.field.find('[') < equals) return core::invalid_argument("field cannot reach into an array: search for its value as a word instead");
     query.field_value = query.field.substr(equals + 1);
     query.field = query.field.substr(begin, equals - begin);
   }

@@ -6,10 +6,12 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <charconv>
 
 #include "apps/flows/service_address.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_members.hpp"
 #include "transports/http/routes.hpp"
 
 namespace flexi::apps {
@@ -23,6 +25,15 @@ constexpr std::chrono::seconds kTokenFetchTime{10}, kTokenFailureHolds{1}, kToke
 constexpr std::int64_t kDefaultTokenSeconds = 3600, kLongestTokenSeconds = 86'400;
 
 core::Error no_token(const std::string& why) { return core::unavailable("there is no OAuth token: " + why); }
+
+/// Servers write `expires_in` as 3600, 3600.0 or "3600".
+std::chrono::seconds lifetime_in(std::string_view answer) {
+  auto seconds = kDefaultTokenSeconds;
+  if (runtime::JsonMembers parser; parser.parse(answer))
+    for (const auto& member : parser.members())
+      if (member.name == "expires_in") std::from_chars(member.text.data(), member.text.data() + member.text.size(), seconds);
+  return std::chrono::seconds(std::clamp<std::int64_t>(seconds, 1, kLongestTokenSeconds));
+}
 
 }  // namespace
 
@@ -73,9 +84,7 @@ Result<void> OAuthToken::adopt(const Result<core::Reply>& reply) {
     return text ? text.value().value_or("") : "";
   };
   const auto token = reply ? text_at("access_token") : "";
-  const auto given = fields ? fields.value().integer("expires_in") : fields.error();
-  const std::chrono::milliseconds lifetime =
-      std::chrono::seconds(std::clamp<std::int64_t>(given ? given.value().value_or(kDefaultTokenSeconds) : kDefaultTokenSeconds, 1, kLongestTokenSeconds));
+  const std::chrono::milliseconds lifetime = lifetime_in(reply ? std::string_view(reply.value().data) : "");
 
   std::lock_guard lock(mutex_);
   fetching_until_ = {};

@@ -77,7 +77,7 @@ class WebhookClient final : public core::Client {
     const auto used = token_ ? token_->value() : "";
     auto result = co_await http_->handle(std::move(request), std::move(context));
     if (result) co_return result;
-    if (token_ && result.error().status == 401) token_->discard(used);
+    if (token_ && (result.error().status == 401 || result.error().status == 403)) token_->discard(used);
     co_return without_secrets(result.error(), used);
   }
 

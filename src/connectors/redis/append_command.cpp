@@ -129,11 +129,21 @@ void AppendCommand::begin_pass() {
   std::uint8_t token[8];
   core::fill_random(token);
   pass_.assign(std::begin(token), std::end(token));
+  highest_sent_.clear();
+}
+
+/// A source that is reset goes back to earlier positions. Also true once there are too many blocks to keep track of.
+bool AppendCommand::may_repeat_ids() const {
+  constexpr std::size_t kMaxTrackedBlocks = 65'536;
+  return highest_sent_.size() > kMaxTrackedBlocks || std::ranges::any_of(blocks_, [this](const auto& entry) {
+           const auto sent = highest_sent_.find(entry.first);
+           return sent != highest_sent_.end() && entry.second.lowest <= sent->second;
+         });
 }
 
 std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records) {
   for (auto* buffer : {&keys_, &fields_, &runs_, &fingerprints_}) buffer->clear();
-  block_keys_.clear();
+  blocks_.clear();
   field_words_ = 0;
   prefix_ = key_prefix(options_.stream, delivery.action);
   append_word(keys_, options_.stream);
@@ -144,10 +154,11 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   while (count < std::min(records.size(), kMaxScriptRecords) && fields_.size() < kMaxScriptBytes) add(records[count++], !delivery.writer.empty());
   close_run();
 
-  if (records.front().offset < next_offset_) begin_pass();
+  if (records.front().offset < next_offset_ || may_repeat_ids()) begin_pass();
+  for (const auto& [number, block] : blocks_) highest_sent_[number] = block.highest;
   next_offset_ = records[count - 1].offset + 1;
 
-  const auto pass = block_keys_.empty() ? std::string_view() : pass_;
+  const auto pass = blocks_.empty() ? std::string_view() : pass_;
   const auto* starts_batch = records.data() == delivery.records.data() ? "yes" : "no";
   const auto remember = std::to_string(options_.remember.count()), max_length = std::to_string(options_.max_length);
   const auto cursor_lifetime = std::to_string(std::max(options_.remember, kMinCursorLifetime).count());
@@ -192,9 +203,10 @@ std::size_t AppendCommand::add_key(std::string_view separator, std::string_view 
 std::size_t AppendCommand::block_key(std::string_view id) {
   std::uint64_t position = 0;
   if (id.size() != kIdDigits || std::from_chars(id.data(), id.data() + kPositionDigits, position, 16).ptr != id.data() + kPositionDigits) return 0;
-  const auto [block, is_new] = block_keys_.try_emplace(position >> kBlockBits);
-  if (is_new) block->second = add_key("@ids:", std::to_string(block->first));
-  return block->second;
+  auto& block = blocks_[position >> kBlockBits];
+  if (block.key == 0) block.key = add_key("@ids:", std::to_string(position >> kBlockBits));
+  block.lowest = std::min(block.lowest, position), block.highest = std::max(block.highest, position);
+  return block.key;
 }
 
 void AppendCommand::close_run() {

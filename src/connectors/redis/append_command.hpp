@@ -55,6 +55,13 @@ class AppendCommand {
     friend bool operator==(const Run&, const Run&) = default;
   };
 
+  /// The ids of one command that share a block.
+  struct Block {
+    std::size_t key = 0;
+    std::uint64_t lowest = UINT64_MAX, highest = 0;
+  };
+
+  bool may_repeat_ids() const;
   void add(core::Outgoing& outgoing, bool has_writer);
   std::size_t add_key(std::string_view separator, std::string_view name);
   std::size_t block_key(std::string_view id);
@@ -67,7 +74,8 @@ class AppendCommand {
   std::string keys_, fields_;                  ///< encoded words
   std::string runs_, fingerprints_;  ///< packed 8-byte numbers
   std::size_t key_count_ = 0, field_words_ = 0;
-  std::map<std::uint64_t, std::size_t> block_keys_;
+  std::map<std::uint64_t, Block> blocks_;
+  std::map<std::uint64_t, std::uint64_t> highest_sent_;  ///< in this pass, by block
   Run run_;
   std::size_t run_length_ = 0;
   std::size_t max_value_bytes_ = SIZE_MAX;

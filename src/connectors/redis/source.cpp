@@ -45,15 +45,25 @@ struct SourceOptions : CommonOptions {
   }
 };
 
-/// Creates the group if necessary, and returns the stream's identity.
+/// Creates the group if necessary, and returns the stream's identity. A reset names its group NAME-MILLISECONDS, and that inherits the identity.
 constexpr std::string_view kOpenGroupScript = R"(
 local made = redis.pcall('XGROUP', 'CREATE', KEYS[1], ARGV[1], '0', 'MKSTREAM')
 if made.err and not made.err:find('BUSYGROUP', 1, true) then return made end
-for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
-  if consumer[2]:sub(1, 20) == 'flexiconnect-stream:' then return consumer[2] end
+local function identity_in(group)
+  for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], group)) do
+    if consumer[2]:sub(1, 20) == 'flexiconnect-stream:' then return consumer[2] end
+  end
 end
-redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], ARGV[1], ARGV[2])
-return ARGV[2])";
+local identity = identity_in(ARGV[1])
+if identity then return identity end
+local function first_name(group) return group:match('^(.*)%-' .. string.rep('%d', 13) .. '$') or group end
+if first_name(ARGV[1]) ~= ARGV[1] then
+  for _, group in ipairs(redis.pcall('XINFO', 'GROUPS', KEYS[1])) do
+    if first_name(group[2]) == first_name(ARGV[1]) then identity = identity_in(group[2]) or identity end
+  end
+end
+redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], ARGV[1], identity or ARGV[2])
+return identity or ARGV[2])";
 
 /// Returns by how many the removed entries exceed those that the group has read, and corrects the group's counter so that they are reported once.
 /// Returns nil if the server (before 7.0) or the login cannot tell.

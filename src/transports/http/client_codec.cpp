@@ -81,6 +81,7 @@ std::optional<std::chrono::milliseconds> read_retry_after(const std::string& aft
   unsigned seconds = 0;
   const auto* last = after.data() + after.size();
   if (const auto [end, ec] = std::from_chars(after.data(), last, seconds); ec == std::errc() && end == last && !after.empty()) return std::chrono::seconds(seconds);
+  if (!after.empty() && after.find_first_not_of("0123456789") == after.npos) return std::chrono::seconds(UINT32_MAX);
   const auto then = read_http_date(after);
   if (!then) return std::nullopt;
   return std::chrono::seconds(std::max<std::time_t>(*then - read_http_date(date).value_or(std::time(nullptr)), 0));

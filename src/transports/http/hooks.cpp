@@ -5,6 +5,7 @@
 
 #include "drivers/wire/content.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/murmur.hpp"
 #include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
@@ -119,6 +120,8 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
     return call;
   }
   auto delivery = delivery_of(hook.kind, hook.hmac, header, texts);
+  // Nothing says that a configured header is unique, so another body under the same value is another message.
+  if (hook.kind == HookKind::hmac && !delivery.id.empty()) delivery.id += "-" + std::to_string(runtime::name_hash(body));
   if (delivery.id.empty()) delivery.id = signature_of(hook.kind, header);
   if (delivery.id.empty()) {
     if (hook.kind == HookKind::github) return core::invalid_argument("the header X-GitHub-Delivery is missing");
