@@ -131,8 +131,12 @@ TEST_F(MongoLedgerTest, WhatAProcessThatDiedHasStoredIsCountedAndItsSlotIsFreed)
     return free == 1;
   }));
   expect();
+  // With 400 ms, a slow insert would make a living process look abandoned too.
+  store.reset();
+  options.abandoned_after = MongoOptions().abandoned_after;
   auto next = open();  // takes the slot that was freed
   ASSERT_TRUE(wait(next->append(by(core::Via::http), {})));
+  store = open();
   expect_line(*next, "http", 6, 6, 0);
   expect_line(*store, "http", 6, 6, 0);
 }
@@ -140,7 +144,7 @@ TEST_F(MongoLedgerTest, WhatAProcessThatDiedHasStoredIsCountedAndItsSlotIsFreed)
 TEST_F(MongoLedgerTest, AProcessThatWasAwayTooLongWritesNothingUntilItHasASlotAgain) {
   options.abandoned_after = std::chrono::milliseconds(300);
   auto store = open();
-  ASSERT_TRUE(wait(store->append(by(core::Via::http), {})));
+  ASSERT_TRUE(eventually([&] { return bool(wait(store->append(by(core::Via::http), {}))); }));
   // It is cut off from the ledger while another, which is not, closes its slot.
   gate->hold("update", options.collection + "_ledger");
   gate->hold("ping");
@@ -156,6 +160,10 @@ TEST_F(MongoLedgerTest, AProcessThatWasAwayTooLongWritesNothingUntilItHasASlotAg
   auto refused = wait(store->append(by(core::Via::http), {}));
   EXPECT_EQ(refused.error().kind, core::ErrorKind::unavailable);
   EXPECT_EQ(count(options.collection), 1u);
+  other.reset();
+  other_options.abandoned_after = MongoOptions().abandoned_after;  // or it could close the new slot during a slow insert
+  other = MongoLogStore::open(other_options, runtime::LogSink::none(), metrics).value();
+  ASSERT_TRUE(other->wait_until_ready(std::chrono::seconds(20)));
   gate->heal();
   ASSERT_TRUE(eventually([&] { return bool(wait(store->append(by(core::Via::http), {}))); }));
   expect_line(*store, "http", 2, 2, 0);
