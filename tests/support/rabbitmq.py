@@ -124,6 +124,14 @@ class Ports:
             return port
 
 
+RESERVED = Ports()
+
+
+def reserved_port():
+    """A free port that no connection or other test takes while this process lives."""
+    return RESERVED.take()
+
+
 def plan(folder):
     """What a server in `folder` will be, before it is."""
     ports = Ports()

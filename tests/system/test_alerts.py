@@ -2,11 +2,11 @@
 """Who is told when something goes wrong: once, and when it is over."""
 
 import json
-import socket
 import subprocess
 
 import pytest
 from conftest import BINARY, clean_environment, eventually, run_cli
+from rabbitmq import reserved_port
 from scripted_service import Service
 
 QUICK = {
@@ -51,9 +51,7 @@ def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
 
 def test_what_lasts_is_told_when_it_begins_and_when_it_is_over(make_instance, told):
     """And again and again to who is away himself."""
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = reserved_port()
     told.script.append((503, b"", {}))
     instance = make_instance(settings=QUICK | {"FLEXI_ALERTS_TO": told.url, "FLEXI_ACTIONS_DO_TO": f"http://127.0.0.1:{port}/"}).start()
     with instance.client() as client:

@@ -13,6 +13,7 @@ import threading
 import go_programs
 import pytest
 from conftest import all_logs, embedded_only, envelope, eventually, post_log
+from rabbitmq import reserved_port
 
 pytestmark = embedded_only("about one process and its RPC port")
 PROTOCOLS = ("gob", "json", "http")
@@ -31,9 +32,7 @@ def rpcpeer():
 @pytest.fixture
 def logger(make_instance):
     """Ours, with its RPC address."""
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        address = f"127.0.0.1:{free.getsockname()[1]}"
+    address = f"127.0.0.1:{reserved_port()}"
     instance = make_instance(settings={"FLEXI_RPC_LISTEN": address}).start()
     instance.rpc = address
     return instance

@@ -9,6 +9,7 @@ import pytest
 
 import grpc_peers
 from conftest import eventually
+from rabbitmq import reserved_port
 
 CASES = ["empty_unary", "large_unary", "client_streaming", "server_streaming", "ping_pong", "empty_stream", "custom_metadata", "status_code_and_message",
          "special_status_message", "unimplemented_method", "unimplemented_service", "cancel_after_begin", "cancel_after_first_response", "timeout_on_sleeping_server"]
@@ -33,9 +34,7 @@ def server():
 @pytest.fixture(scope="module")
 def go_server():
     binary = tool("server")
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = reserved_port()
     process = subprocess.Popen([binary, f"--port={port}", "--use_tls=false"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def listens():

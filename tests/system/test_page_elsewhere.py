@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page from one place, the broker at another: BROKER_URL."""
 
-import socket
 
 import pytest
 from conftest import envelope, eventually, post_log
 from page_support import Page, driver  # noqa: F401  the fixture
+from rabbitmq import reserved_port
 
 pytestmark = pytest.mark.browser
 
@@ -13,9 +13,7 @@ pytestmark = pytest.mark.browser
 @pytest.fixture
 def elsewhere(make_instance):
     """(front end, broker): two processes at two origins, the broker's administration open to the page's."""
-    with socket.socket() as probe:  # its origin must be known to the broker before it is there
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
+    port = reserved_port()  # its origin must be known to the broker before it is there
     broker = make_instance(settings={"FLEXI_HTTP_ALLOWED_ORIGINS": f"http://127.0.0.1:{port}"}).start()
     front_end = make_instance(settings={"FLEXI_HTTP_LISTEN": f"127.0.0.1:{port}", "BROKER_URL": broker.url}).start()
     return front_end, broker

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """TLS of HTTP, gRPC and RPC by `[tls]`: served and called, with the certificates of callers, and what is said where something does not fit."""
 
-import contextlib
 import json
 import pathlib
 import shutil
-import socket
 import ssl
 import subprocess
 import typing
@@ -15,6 +13,7 @@ import pytest
 from certificates import Authority
 from conftest import Instance, all_logs, embedded_only, envelope, eventually, post_log, run_cli
 from http_client import http_client
+from rabbitmq import reserved_port
 from scripted_service import Service
 
 pytestmark = embedded_only("says itself which process has which certificate")
@@ -74,12 +73,7 @@ def test_a_process_with_a_certificate_for_another_name_reaches_itself_every_way(
 
 def test_services_call_each_other_over_tls(make_instance: typing.Callable[..., Instance], authority: Authority, local: Files, unique: str) -> None:
     shown = tls(local, CLIENT_CA_FILE=authority.file("ca.pem"), CA_FILE=authority.file("ca.pem"))
-    ports = {}
-    with contextlib.ExitStack() as held:
-        for name in ("GRPC", "RPC"):
-            free = held.enter_context(socket.socket())
-            free.bind(("127.0.0.1", 0))
-            ports[name] = free.getsockname()[1]
+    ports = {name: reserved_port() for name in ("GRPC", "RPC")}
     listen = {f"FLEXI_{name}_LISTEN": f"127.0.0.1:{port}" for name, port in ports.items()}
     logger = make_instance(role="logger", settings={**shown, **listen, "FLEXI_STORAGE": "embedded"}).start()
     peers = f"https://localhost:{logger.port},grpcs://localhost:{ports['GRPC']},rpcs://localhost:{ports['RPC']}"

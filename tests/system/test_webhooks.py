@@ -77,7 +77,7 @@ def test_a_webhook_gets_the_message_itself_signed(make_instance, tmp_path):
     headers = {name.lower(): value for name, value in csv["headers"].items()}
     assert (headers["content-type"], headers["trace"], headers["x-flexi-key"], headers["x-flexi-action"]) == ("text/csv", "17", "customer 7", "orders")
     assert headers["host"] == f"127.0.0.1:{port}"
-    assert (csv["path"], csv["id"]) == ("/in?a=1", "m-1")
+    assert (csv["path"], csv["id"]) == ("/in?a=1", "orders:m-1")
     assert base64.b64decode(plain["body"]) == b'{"n": 1.0}'
     assert plain["headers"]["Content-Type"] == "application/json"
 
@@ -91,11 +91,11 @@ def test_while_a_secret_is_changed_both_sign(make_instance, tmp_path):
         with instance.client() as client:
             envelope(client.post("/handle", json={"action": "orders", "orders": 1}), 202)
             eventually(lambda: received(old), "the old secret signs")
-            refused = eventually(lambda: client.get("/dlq").json()["data"], "who knows the new one alone does not believe it")
-            assert "401" in refused[0]["reason"] or "401" in json.dumps(refused)
+            eventually(lambda: "401" in client.get("/backlogs").json()["data"][1].get("because", ""), "who knows the new one alone does not believe it")
             secret(tmp_path, OLD, NEW)
             eventually(lambda: client.post("/handle", json={"action": "orders", "orders": 2}).status_code == 202 and received(new), "now both do")
             eventually(lambda: len(received(old)) > 1, "and the old one still does")
+            eventually(lambda: len(received(new)) == len(received(old)), "the refused message has waited")
 
 
 def test_it_is_tried_until_its_receiver_is_back(make_instance, tmp_path):

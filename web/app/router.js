@@ -62,6 +62,7 @@ function mount(module, root, address) {
 
 /** The start view is Flows if there are any. A server that is slow to say so does not hold up the page. */
 async function startAddress() {
+  views.send().catch(() => {});  // loads meanwhile
   const answer = await Promise.race([administer("GET", "/flows", undefined, { quiet: true }), new Promise((resolve) => setTimeout(resolve, 2000))]);
   return answer?.data?.length ? "#/flows" : "";
 }
