@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <boost/json/serialize.hpp>
+#include <cmath>
 #include <iostream>
 #include <thread>
 
@@ -23,7 +24,7 @@ struct TopOptions {
 
 std::string rate_text(const json::object& row) {
   const auto rate = row.at("per_second").to_number<double>();
-  const auto tenths = static_cast<std::int64_t>(rate * 10 + 0.5);
+  const auto tenths = std::llround(rate * 10);
   return std::to_string(tenths / 10) + (rate < 10 && tenths % 10 != 0 ? "." + std::to_string(tenths % 10) : "");
 }
 

@@ -31,6 +31,11 @@ std::map<std::string, std::string> values_of(Settings settings) {
   return values;
 }
 
+/// NAME in a key `actions.NAME.…`.
+std::string action_of(const std::string& key) {
+  return key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size());
+}
+
 Difference difference_of(const Settings& before, const Settings& now) {
   Difference found;
   for (auto& [name, action] : now.actions)
@@ -46,7 +51,7 @@ Difference difference_of(const Settings& before, const Settings& now) {
       found.needs_restart.insert(key);
       continue;
     }
-    const auto name = key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size());
+    const auto name = action_of(key);
     if (!found.added.contains(name)) found.changed.insert(name);
   }
   return found;
@@ -79,9 +84,10 @@ core::Error refused(const runtime::Problems& problems) {
 
 std::map<std::string, std::string> ReloadService::expand(const Settings& settings) {
   std::map<std::string, std::string> texts;
-  for (const auto& [key, value] : values_of(settings))
-    if (const auto expanded = runtime::expand_references(value); key.starts_with(kActions) && runtime::has_references(value) && expanded)
-      texts[key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size())] += expanded.value();
+  for (const auto& [key, value] : values_of(settings)) {
+    if (!key.starts_with(kActions) || !runtime::has_references(value)) continue;
+    if (const auto expanded = runtime::expand_references(value)) texts[action_of(key)] += expanded.value();
+  }
   return texts;
 }
 
