@@ -53,6 +53,7 @@ def test_each_view_is_accessible(page, view):  # noqa: F811
 
 
 @PAGE_ALONE
+@pytest.mark.timing
 def test_the_first_load_is_small_and_quick(page):  # noqa: F811
     """The quickest of several first loads: what else the machine does can only add to one."""
 

@@ -174,6 +174,7 @@ def test_a_signed_webhook_is_a_message_once(make_instance, tmp_path, provider):
     assert (message["id"], base64.b64decode(message["body"]), message["headers"]["event"]) == ("d-1", body, "push")
 
 
+@pytest.mark.timing
 def test_any_bytes_are_taken_within_a_second_while_the_destination_is_away(make_instance, tmp_path):
     with receiving(tmp_path / "other.jsonl") as port:
         pass
