@@ -83,7 +83,7 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
     into = std::move(compiled).value();
     return core::ok();
   };
-  FLEXI_TRY(compile(impl->when, "when", when, "% IS TRUE"));
+  FLEXI_TRY(compile(impl->when, "when", when, "CASE WHEN % THEN 1 ELSE 0 END"));  // AND short-circuits only in a condition
   FLEXI_TRY(compile(impl->shape, "shape", shape, "json_quote(%)"));
   impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
   if (warn && !when.empty()) warn_of_quoted_name(when, columns, warn);

@@ -120,6 +120,27 @@ def test_a_webhook_keeps_order_per_key(start, make_webhook, tmp_path):
     until(lambda: len(webhook.requests) == 69, "the action's name selects the dead letters of its destinations")
 
 
+def test_a_callers_key_has_its_action_in_webhook_id(start, make_webhook):
+    webhook = make_webhook()
+    webhook.script.append(UNAVAILABLE)
+    server = start(action(to=[webhook.address]) + action("refunds", to=[webhook.address]))
+    for name in ("orders", "refunds"):
+        server.send({"n": 17}, action=name, key="order-17")
+    until(lambda: len(webhook.requests) == 3, "both have arrived, one after a retry")
+    assert {request["headers"]["webhook-id"] for request in webhook.requests} == {"orders:order-17", "refunds:order-17"}
+    assert {request["headers"]["idempotency-key"] for request in webhook.requests} == {"order-17"}
+
+
+def test_a_message_that_an_earlier_release_queued_keeps_its_webhook_id(start, make_webhook, channel):
+    webhook = make_webhook()
+    server = start(action(to=[{"name": "erp", "url": webhook.address}]))
+    until(lambda: server.http.get("/readyz").is_success, "its queues are declared")
+    properties = pika.BasicProperties(message_id="order-17", headers={"x-flexi-hops": "broker@1795000000000000", "idempotency-key": "order-17"})
+    channel.basic_publish("", "flexi.action.orders@erp", b'{"n":17}', properties)
+    until(lambda: webhook.requests, "it has arrived")
+    assert webhook.requests[0]["headers"]["webhook-id"] == "order-17"
+
+
 def test_a_slow_webhook_delays_no_other_queue(start, make_webhook, tmp_path):
     webhook = make_webhook("late")
     start(action(sources=SOURCE, to=[webhook.address, "file:out.jsonl"]))

@@ -91,7 +91,7 @@ def test_while_a_secret_is_changed_both_sign(make_instance, tmp_path):
         with instance.client() as client:
             envelope(client.post("/handle", json={"action": "orders", "orders": 1}), 202)
             eventually(lambda: received(old), "the old secret signs")
-            eventually(lambda: "401" in client.get("/backlogs").json()["data"][1].get("because", ""), "who knows the new one alone does not believe it")
+            eventually(lambda: "the service answered 401" in instance.log(), "who knows the new one alone does not believe it")
             secret(tmp_path, OLD, NEW)
             eventually(lambda: client.post("/handle", json={"action": "orders", "orders": 2}).status_code == 202 and received(new), "now both do")
             eventually(lambda: len(received(old)) > 1, "and the old one still does")

@@ -136,9 +136,10 @@ core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallCo
   const bool only_reads = request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
   auto& pool = request.action == "flows.search" ? searches_ : only_reads ? queries_ : changes_;
   auto operation = [this, request = std::move(request), context]() -> Result<Reply> {
-    if (buffer_ == Buffer::rabbitmq && request.action == "flows.search")
+    auto reply = run_flow_operation(pipeline_, monitor_, request, context);
+    if (reply && buffer_ == Buffer::rabbitmq && request.action == "flows.search")
       return core::conflict("RabbitMQ holds the messages of flows, and only the journal can be searched");
-    return run_flow_operation(pipeline_, monitor_, request, context);
+    return reply;
   };
   return pool.run(std::move(operation), context);
 }

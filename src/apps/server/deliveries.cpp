@@ -13,6 +13,16 @@ namespace flexi::apps {
 using core::Reply;
 using core::Result;
 
+namespace {
+
+/// Marks a message whose `webhook-id` has its action as a prefix. One that an earlier release accepted lacks it, and keeps the id that its
+/// receiver may already have seen. Hops are the only mark that passes through the spool, RabbitMQ and its dead letters.
+constexpr std::string_view kFlowHop = "flow";
+
+bool has_flow_hop(const core::CallContext& context) { return (" " + context.hops).find(" " + std::string(kFlowHop) + "@") != std::string::npos; }
+
+}  // namespace
+
 class Deliveries::Publisher final : public core::Handler {
  public:
   Publisher(Queueing& queueing, std::vector<std::string> labels) : queueing_(queueing), labels_(std::move(labels)) {}
@@ -21,6 +31,7 @@ class Deliveries::Publisher final : public core::Handler {
     if (request.ack == core::Ack::stored && labels_.size() > 1)
       return runtime::policies::refuse(core::invalid_argument("ack \"stored\" is not possible for " + request.action +
                                                               ": it has several destinations, use accepted"));
+    context.add_hop(kFlowHop);
     return queueing_.publish_each(std::move(request), labels_, std::move(context));
   }
 
@@ -32,9 +43,10 @@ class Deliveries::Publisher final : public core::Handler {
 /// Records the results of a destination's client.
 class Deliveries::Watched final : public core::Client {
  public:
-  explicit Watched(std::unique_ptr<core::Client> client) : client_(std::move(client)) {}
+  Watched(std::unique_ptr<core::Client> client, std::string action) : client_(std::move(client)), action_(std::move(action)) {}
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
+    if (request.id_from_caller && has_flow_hop(context)) request.id_scope = action_;
     auto result = co_await client_->handle(std::move(request), std::move(context));
     const int status = result ? 0 : result.error().status;
     // RabbitMQ's retry queues count attempts, so what is an outage of the whole webhook must be no attempt.
@@ -59,6 +71,7 @@ class Deliveries::Watched final : public core::Client {
 
  private:
   const std::unique_ptr<core::Client> client_;
+  const std::string action_;
   mutable std::mutex mutex_;
   std::uint64_t delivered_ = 0;
   std::string failure_;
@@ -95,7 +108,7 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
 
       auto client = open_destination(url, name, connect_service, {process.metrics, process.readiness, process.log, process.shards});
       if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
-      auto watched = std::make_unique<Watched>(std::move(client).value());
+      auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
       FLEXI_TRY(destination.client, shaped(std::move(watched), name, options.when, options.shape, process.metrics));
     }
