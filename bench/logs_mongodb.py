@@ -33,9 +33,10 @@ def prepare_like_the_logger(build, folder, server, database):
     """Lets the logger store one entry and build its indexes."""
     with logger(build, folder, server.url, database) as ours, contextlib.closing(server.client()) as client:
         urllib.request.urlopen(urllib.request.Request(ours.url + "/log", BODY.encode(), {"Content-Type": "application/json"})).read()
-        indexes = None
-        while indexes != (indexes := client[database]["logs"].index_information()):
-            time.sleep(1)
+        deadline = time.monotonic() + 60
+        while not any("weights" in index for index in client[database]["logs"].index_information().values()) and not server.is_ferretdb:
+            assert time.monotonic() < deadline, "the logger did not build its text index, which is its last"
+            time.sleep(0.1)
 
 
 def measure(folder, build, rounds, seconds):

@@ -18,6 +18,7 @@ import gate as gates  # noqa: E402
 import mongodb as mongo  # noqa: E402
 import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
+from waiting import eventually  # noqa: E402
 
 
 def group_of(item):
@@ -139,13 +140,26 @@ def own_mongodb():
     server.__exit__()
 
 
+def dropped(client, database):
+    """MongoDB 4.2 refuses while it builds an index."""
+    from pymongo.errors import OperationFailure
+
+    try:
+        client.drop_database(database)
+    except OperationFailure as error:
+        if "background operation" not in str(error):
+            raise
+        return False
+    return True
+
+
 @pytest.fixture
 def log_database(mongodb):
     """A database of this test's own; `.settings` for the binary, `.logs` its collection of pymongo's, `.name`."""
     with contextlib.closing(mongodb.client()) as client:
         name = "test-" + uuid.uuid4().hex
         yield mongo.Database(mongodb, client, name)
-        client.drop_database(name)
+        eventually(lambda: dropped(client, name), "the database is dropped")
 
 
 @pytest.fixture

@@ -9,6 +9,7 @@ import kafka_server
 from program import BINARY
 from rabbitmq import Ports
 from system import Message, System
+from waiting import eventually
 
 REAL = os.environ.get("FLEXI_TEST_ON") == "services"
 MOCK = BINARY.parent / "kafka_mock"
@@ -119,9 +120,18 @@ class Kafka(System):
 
     def committed(self, name, group):
         """Where the group goes on in the first partition; negative: it has not begun."""
-        from confluent_kafka import Consumer, TopicPartition
+        from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
         consumer = Consumer({"bootstrap.servers": self.address, "group.id": group})
-        offset = consumer.committed([TopicPartition(name, 0)], timeout=ANSWER_SECONDS)[0].offset
+
+        def offsets():
+            try:
+                return consumer.committed([TopicPartition(name, 0)], timeout=ANSWER_SECONDS)
+            except KafkaException as error:
+                if error.args[0].code() not in (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS):
+                    raise
+                return None
+
+        offset = eventually(offsets, "the group has a coordinator")[0].offset
         consumer.close()
         return offset

@@ -65,8 +65,9 @@ class Instance:
         lines = queue.Queue()
 
         def read(stdout=self.process.stdout):
-            for line in stdout:
-                lines.put(line.decode())
+            with stdout:
+                for line in stdout:
+                    lines.put(line.decode())
             lines.put(None)
 
         threading.Thread(target=read, daemon=True).start()

@@ -5,7 +5,7 @@ import json
 import subprocess
 
 import pytest
-from conftest import BINARY, clean_environment, eventually, run_cli
+from conftest import BINARY, clean_environment, embedded_only, eventually, run_cli
 from rabbitmq import reserved_port
 from scripted_service import Service
 
@@ -19,6 +19,7 @@ QUICK = {
     "FLEXI_BROKER_CIRCUIT_FAILURES": "0",
     "FLEXI_HTTP_CLIENT_FAILURES": "0",
 }
+ONE_SENDER = embedded_only("each process sends its own alerts")
 
 
 @pytest.fixture
@@ -33,6 +34,7 @@ def texts(service):
     return [json.loads(request["body"])["text"] for request in service.requests]
 
 
+@ONE_SENDER
 def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
     refusing = Service()
     refusing.always = (400, b'{"message":"no such customer"}', {})
@@ -49,6 +51,20 @@ def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
     refusing.close()
 
 
+def test_a_dead_letter_and_a_backlog_raise_alerts_in_any_deployment(make_instance, told):
+    refusing = Service()
+    refusing.always = (400, b'{"message":"no such customer"}', {})
+    actions = {"FLEXI_ACTIONS_DO_URL": refusing.url, "FLEXI_ACTIONS_WAIT_URL": f"http://127.0.0.1:{reserved_port()}/"}
+    instance = make_instance(settings=QUICK | actions | {"FLEXI_ALERTS_TO": told.url}).start()
+    with instance.client() as client:
+        for name in ("do", "wait"):
+            assert client.post("/handle", json={"action": name, "ack": "accepted", "via": "amqp", name: 1}).status_code == 202
+        eventually(lambda: any("no such customer" in text for text in texts(told)), "the dead letter is reported")
+        eventually(lambda: any(text.startswith("1 messages of wait") for text in texts(told)), "the backlog is reported")
+    refusing.close()
+
+
+@ONE_SENDER
 def test_what_lasts_is_told_when_it_begins_and_when_it_is_over(make_instance, told):
     """And again and again to who is away himself."""
     port = reserved_port()
@@ -63,6 +79,7 @@ def test_what_lasts_is_told_when_it_begins_and_when_it_is_over(make_instance, to
         back.close()
 
 
+@ONE_SENDER
 def test_everybody_can_be_tried(make_instance, told, make_smtp):
     inbox = make_smtp()
     settings = {"FLEXI_ALERTS_TO": f"{told.url},mailto:ops@example.com,http://127.0.0.1:1/secret-path", "MAIL_HOST": "127.0.0.1", "MAIL_PORT": str(inbox.port)}
