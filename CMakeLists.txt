@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(flexiconnect VERSION 0.1.0 LANGUAGES CXX)
+project(flexiconnect VERSION 0.2.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(FlexiConnect)
@@ -16,6 +16,7 @@ if(FLEXI_TESTS)
 endif()
 if(FLEXI_TESTS AND NOT FLEXI_SANITIZE)
   add_subdirectory(bench)
+  include(Install)
   include(Package)
 endif()
 

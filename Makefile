@@ -8,9 +8,10 @@ ARGS ?=
 FUZZ_SECONDS ?= 60
 MINUTES ?= 10
 SEED ?=
+PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test build quick run run-services test test-services soak test-all matrix settings check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-test build quick run run-services test test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
@@ -53,15 +54,27 @@ soak: deps-test quick ## what takes long by its nature: outages of 20 s (make te
 test-all: ## every suite: make test, test-services, soak, test-containers, check, and the release with the bench programs compiled; says what could not run
 	@tools/test-all
 
-deb: build ## pack what is built as a Debian package (docs/packages.md)
+deb: build ## pack what is built as a Debian package (docs/deployment/packages.md)
 	@cd $(BUILD) && cpack -G DEB && rm -rf _CPack_Packages
 
-matrix: deps-test quick ## write docs/matrix.md: every action by every way, as a test sees it
+install: build ## install the release, its manual and shell completion in PREFIX (/usr/local), below DESTDIR
+	@tools/install $(BUILD) "$(PREFIX)"
+
+uninstall: ## remove what `make install` put into PREFIX
+	@tools/install --remove "$(PREFIX)"
+
+release: deb ## write the Debian package, a relocatable archive and their checksums to build/release/dist
+	@rm -rf $(BUILD)/dist && tools/archive $(BUILD) $(BUILD)/dist
+	@cp "$$(ls -t $(BUILD)/flexiconnect_*.deb | head -1)" $(BUILD)/dist
+	@cd $(BUILD)/dist && sha256sum flexiconnect* | tee SHA256SUMS
+
+matrix: deps-test quick ## regenerate docs/reference/matrix.md from its test
 	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system/test_matrix.py -q -p no:cacheprovider
 
-settings: quick ## write docs/settings.md and docs/connectors/options.md, as the program describes them
-	@$(QUICK)/flexiconnect print-config --page > docs/settings.md
-	@$(QUICK)/flexiconnect connectors --page > docs/connectors/options.md
+reference: quick ## regenerate the reference of settings, commands, metrics and connector options
+	@tools/reference $(QUICK)/flexiconnect docs/reference
+
+settings: reference
 
 check: deps-test ## the tests under address, undefined-behaviour and thread sanitizer, then each fuzz target for FUZZ_SECONDS
 	@tools/check $(FUZZ_SECONDS)
@@ -88,7 +101,7 @@ bench-programs: # what bench measures, in the release build
 bench: bench-programs ## measure, beside nginx, bare SQLite, grpc++, bare librabbitmq, crypt(3), pgbench and libmongoc, in one run
 	@/usr/bin/python3 bench/run.py $(BUILD)
 
-test-containers: deps-test $(BUILD)/build.ninja ## make all images without a registry, start the stack on an engine of the tests' own, and test it (docs/containers.md)
+test-containers: deps-test $(BUILD)/build.ninja ## make all images without a registry, start the stack on an engine of the tests' own, and test it (docs/deployment/containers.md)
 	@tools/deps containers
 	@ninja -C $(BUILD) flexiconnect rpc_call
 	@tools/test-containers $(BUILD) $(ARGS)

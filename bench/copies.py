@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/benchmarks.md describes the method."""
+"""Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/reference/benchmarks.md describes the method."""
 
 import argparse
 import importlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# One Docker host: deploy/compose.yaml; docs/containers.md says more. BuildKit builds, by Compose v2 or docker-compose 1.29.
+# One Docker host: deploy/compose.yaml; docs/deployment/containers.md says more. BuildKit builds, by Compose v2 or docker-compose 1.29.
 IMAGES ?= $(or $(REGISTRY),flexiconnect)
 TAG ?= latest
 PORT ?= 80

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The cluster: deploy/swarm.yml on Docker Swarm; docs/swarm.md says what each of these promises. IMAGES, TAG, SECRETS and WAIT are compose.mk's.
+# The cluster: deploy/swarm.yml on Docker Swarm; docs/deployment/swarm.md says what each of these promises. IMAGES, TAG, SECRETS and WAIT are compose.mk's.
 STACK ?= flexiconnect
 PUBLISH_MODE ?= ingress
 FILES ?=

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# FlexiConnect's objects over Cap'n Proto RPC, TCP port 5001. docs/rpc.md shows how to call them.
+# FlexiConnect's objects over Cap'n Proto RPC, TCP port 5001. docs/reference/rpc.md shows how to call them.
 #
 # The bootstrap object is an ExportTable. get() may be pipelined with the first call on what it gives, so that a first
 # call takes one round trip: table.get("Logger").object.logInfo(…). Keep the connection and the objects.
@@ -173,7 +173,7 @@ struct Failure {
 }
 
 enum ErrorKind {
-  # docs/errors.md says what a caller can do about each.
+  # docs/reference/errors.md says what a caller can do about each.
 
   internal @0;
   invalidArgument @1;

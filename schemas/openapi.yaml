@@ -2,7 +2,7 @@
 openapi: 3.1.0
 info:
   title: FlexiConnect
-  version: 0.1.0
+  version: 0.2.0
   summary: One message, any transport, stored once.
   description: |
     **One envelope.** Every answer in JSON is `{"error": bool, "message": string, "data": any}`; `data` is left out where there is
@@ -1482,7 +1482,7 @@ paths:
       description: |
         Sends the same log entry by each of the `ways` at the same time, through the broker and its limits, and tells how they do: server-sent events, each one JSON
         object in `data:` (`LabEvent`). The first is `started`; `progress` comes four times a second; `done` is the last. Closing the
-        connection ends the race. One at a time. `docs/lab.md` says how to read the figures.
+        connection ends the race. One at a time. `docs/guides/lab.md` says how to read the figures.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: false

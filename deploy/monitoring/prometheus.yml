@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Prometheus beside the system in Compose; in Swarm, prometheus-swarm.yml. docs/monitoring.md.
+# Prometheus beside the system in Compose; in Swarm, prometheus-swarm.yml. docs/deployment/monitoring.md.
 global:
   scrape_interval: 15s
   scrape_timeout: 10s

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What wants somebody's attention. severity page: now; ticket: today. docs/monitoring.md says what to do about each.
+# What wants somebody's attention. severity page: now; ticket: today. docs/deployment/monitoring.md says what to do about each.
 groups:
   - name: flexiconnect-messages
     rules:
@@ -84,7 +84,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "messages have waited {{ $value | humanizeDuration }} in {{ $labels.instance }}'s spool: RabbitMQ is away or refuses"
-          action: "docs/operations.md, While RabbitMQ is away; never remove that volume"
+          action: "docs/deployment/rabbitmq.md, Outages; never remove that volume"
       - alert: SpoolRefuses
         expr: sum by (instance) (increase(flexi_spool_refused_total[5m])) > 0
         labels: {severity: page}

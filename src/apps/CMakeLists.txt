@@ -11,6 +11,15 @@ flexi_library(flexi_apps
   PRIVATE_LINKS CLI11::CLI11 Boost::json simdjson::simdjson)
 target_compile_definitions(flexi_apps PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 
+# A library of its own, so that a new commit recompiles nothing else. The reflog changes whenever HEAD does.
+set(build_type $<IF:$<BOOL:${FLEXI_SANITIZE}>,sanitizer,$<IF:$<BOOL:${FLEXI_QUICK}>,quick,release>>)
+file(GLOB reflog ${CMAKE_SOURCE_DIR}/.git/logs/HEAD)
+add_custom_command(OUTPUT build_info.cpp DEPENDS ${reflog} ${CMAKE_SOURCE_DIR}/cmake/WriteBuildInfo.cmake VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DBUILD_TYPE=${build_type} -DOUTPUT=build_info.cpp -P ${CMAKE_SOURCE_DIR}/cmake/WriteBuildInfo.cmake)
+add_library(flexi_build_info STATIC ${CMAKE_CURRENT_BINARY_DIR}/build_info.cpp)
+target_include_directories(flexi_build_info PRIVATE ${CMAKE_SOURCE_DIR}/src)
+target_link_libraries(flexi_apps PRIVATE flexi_build_info)
+
 target_sources(flexi_apps PRIVATE cli/add_connectors.cpp cli/copy_report.cpp
   copy/copy.cpp copy/copy_addresses.cpp copy/copy_folder.cpp copy/copy_record.cpp copy/copy_run.cpp copy/copy_state.cpp copy/failed_messages.cpp copy/saved_copies.cpp)
 target_sources(flexi_apps PRIVATE cli/add_flow_control.cpp cli/add_messages.cpp cli/table.cpp

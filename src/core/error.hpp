@@ -8,7 +8,7 @@
 
 namespace flexi::core {
 
-/// What the caller can do about a failure. A closed list: every transport maps every kind (docs/errors.md).
+/// What the caller can do about a failure. A closed list: every transport maps every kind (docs/reference/errors.md).
 enum class ErrorKind {
   invalid_argument,    ///< mend the request
   unauthenticated,     ///< sign in

@@ -8,7 +8,7 @@
 #include "drivers/wire/admission.hpp"
 #include "transports/driver_names.hpp"
 
-// Calls as JSON-RPC 2.0, one message each; docs/websocket.md says what stands where. Any thread.
+// Calls as JSON-RPC 2.0, one message each; docs/reference/websocket.md says what stands where. Any thread.
 // Source: https://www.jsonrpc.org/specification
 
 namespace flexi::transports::json_rpc {

@@ -177,11 +177,11 @@ class PeerClient final : public core::Client {
 
 void PeerClientOptions::describe(runtime::OptionVisitor& v) {
   using namespace std::chrono_literals;
-  v.field("max_calls", max_calls, "Calls under way to one service, per core; one more is refused with 429", {.least = 1, .most = 1'000'000});
-  v.field("max_request_bytes", max_request_bytes, "Largest payload that is sent; at most what the service takes", {.least = 1, .most = 1 << 28});
-  v.field("max_answer_bytes", max_answer_bytes, "Largest answer; a larger one breaks the connection", {.least = 1024, .most = 1 << 30});
+  v.field("max_calls", max_calls, "Pending calls to one service, per core; one more is refused with 429", {.least = 1, .most = 1'000'000});
+  v.field("max_request_bytes", max_request_bytes, "Largest payload to send; must not exceed the service's limit", {.least = 1, .most = 1 << 28});
+  v.field("max_answer_bytes", max_answer_bytes, "Largest response; a larger one closes the connection", {.least = 1024, .most = 1 << 30});
   BalancerOptions::describe(v);
-  v.field("idle_timeout", idle_timeout, "An unused connection is closed after this time; keep it below the service's own", {.least = 100ms, .most = 24h});
+  v.field("idle_timeout", idle_timeout, "An idle connection is closed after this time; keep it below the service's own time-out", {.least = 100ms, .most = 24h});
 }
 
 std::unique_ptr<core::Client> make_peer_client(PeerClientOptions options, const Process& process, const runtime::net::Authority& peer,

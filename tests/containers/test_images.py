@@ -11,7 +11,7 @@ from images import BASE, SERVICES, TARGETS, name_of
 from stack import docker
 
 COMPILERS = r"/(?:cc|c\+\+|gcc|g\+\+|clang|ld|lld|as|make|cmake|ninja|ccache|go|rustc|protoc|capnp)(?:-[0-9.]+)?$"
-SIZES = ROOT / "docs/containers.md"
+SIZES = ROOT / "docs/deployment/containers.md"
 
 
 def inspect(image):
@@ -117,7 +117,7 @@ def test_labels_and_health(target):
 
 
 def test_the_published_sizes_are_these(report):
-    """docs/containers.md has them to within a tenth."""
+    """docs/deployment/containers.md has them to within a tenth."""
     published = dict(re.findall(r"^\| `([a-z-]+)` \| ([0-9]+) MB", SIZES.read_text(), re.MULTILINE))
     assert set(published) == set(TARGETS)
     for target in TARGETS:

@@ -43,7 +43,7 @@ def callers(described, stack):
 
 @pytest.mark.parametrize("way_in", ["http", "grpc", "rpc", "amqp"])
 def test_every_action_over_every_transport(callers, way_in, report):
-    """Each cell of docs/matrix.md: a success is one stored thing; the same id again stores nothing."""
+    """Each cell of docs/reference/matrix.md: a success is one stored thing; the same id again stores nothing."""
     import test_matrix
 
     system, made = callers

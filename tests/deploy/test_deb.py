@@ -106,7 +106,7 @@ def test_the_packaged_settings_are_valid(package):
 
 
 def test_the_score_in_the_documentation_is_the_units(package):
-    told = re.search(r"exposure level \*\*([\d.]+)\*\*", (ROOT / "docs/packages.md").read_text()).group(1)
+    told = re.search(r"exposure level \*\*([\d.]+)\*\*", (ROOT / "docs/deployment/packages.md").read_text()).group(1)
     for unit in ("flexiconnect.service", "flexiconnect@.service"):
         judged = output("systemd-analyze", "security", "--offline=true", "--no-pager", f"--root={package.root}", unit)
         assert re.search(r"exposure level for \S+: ([\d.]+)", judged).group(1) == told, judged

@@ -48,11 +48,11 @@ def test_promtool_finds_nothing(words):
 
 def test_every_alert_has_a_test_and_says_what_to_do():
     tested = (FOLDER / "rules_test.yml").read_text()
-    documented = (ROOT / "docs/monitoring.md").read_text()
+    documented = (ROOT / "docs/deployment/monitoring.md").read_text()
     for rule in rules():
         if name := rule.get("alert"):
             assert name in tested, f"{name} is fired by no test"
-            assert f"`{name}`" in documented, f"docs/monitoring.md has no row for {name}"
+            assert f"`{name}`" in documented, f"docs/deployment/monitoring.md has no row for {name}"
             assert rule["labels"]["severity"] in ("page", "ticket") and set(rule["annotations"]) == {"summary", "action"}
 
 

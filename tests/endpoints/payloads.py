@@ -8,7 +8,7 @@ from system import Message
 
 
 def payload_of(message):
-    """As docs/endpoints.md says under "What a message is"."""
+    """As docs/guides/flows.md says under "What a message is"."""
     about = {}
     if message.key:
         about["key"] = message.key.decode()

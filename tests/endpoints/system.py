@@ -17,7 +17,7 @@ class Message:
 class System:
     """Its real server, on a free port with a folder of its own, and a client of it that is not ours.
 
-    What it can't do by nature is said here, and in docs/endpoints.md; the suite tests the rest. There are no waivers.
+    What it can't do by nature is said here, and in docs/guides/flows.md; the suite tests the rest. There are no waivers.
     """
 
     scheme: str

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What docs/endpoints.md promises of every source and destination, on its real server.
+"""What docs/guides/flows.md promises of every source and destination, on its real server.
 
 Test ids name the system and the mode (see modes.py), so `-k "redis and copy"` selects one combination."""
 

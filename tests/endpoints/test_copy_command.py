@@ -128,8 +128,8 @@ def test_connectors_describe_themselves():
     assert "did you mean redis?" in run_cli("connectors", "rediz").stderr
     for connector in json.loads(run_cli("connectors", "--json").stdout):
         assert len(connector["source"]) > 1, connector["name"]
-    page = pathlib.Path(__file__).resolve().parents[2] / "docs/connectors/options.md"
-    assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make settings`"
+    page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
+    assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"
 
 
 @pytest.mark.parametrize(("name", "content"), [("out.csv", "a\n1\n".encode("utf-16")), ("out.json", b'{"a": 1}'), ("out.json", b"[1, 2]")])

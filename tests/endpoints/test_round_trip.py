@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Generated records go from Kafka through each system and back. They must come out as the table in docs/endpoints.md says.
+"""Generated records go from Kafka through each system and back. They must come out as the table in docs/guides/flows.md says.
 
 Kafka is at both ends because it can hold every record. FLEXI_TEST_SEED selects other records."""
 
@@ -16,7 +16,7 @@ from waiting import eventually
 
 SEED = int(os.environ.get("FLEXI_TEST_SEED", 1))
 RECORDS_PER_CASE = 25
-PAGE = pathlib.Path(__file__).parents[2] / "docs/endpoints.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/guides/flows.md"
 ROW_OF = {"Nats": "NATS", "NatsCore": "NATS", "Amqp": "RabbitMQ", "Mqtt": "MQTT 5", "MqttOld": "MQTT 3.1.1", "Postgres": "PostgreSQL", "File": "file"}
 HEADER = "x-generated"
 # Pieces that some format or protocol treats specially.

@@ -98,7 +98,7 @@ class Services:
             own = {f"FLEXI_{name}_LISTEN": address for name, address in listen[role].items()} | {"FLEXI_DATA_DIR": folder / role / "data"} | PATIENT | peers
             if role == "front-end":
                 own["BROKER_URL"] = f"http://{listen['broker']['HTTP']}"
-            if role == "broker":  # as docs/services.md has it
+            if role == "broker":  # as docs/deployment/services.md has it
                 own["FLEXI_HTTP_ALLOWED_ORIGINS"] = f"http://{listen['front-end']['HTTP']}"
             (folder / role).mkdir(parents=True, exist_ok=True)
             if role == "authentication":  # alone it makes itself no key

@@ -43,6 +43,7 @@ def test_help_begins_with_the_commands_and_examples():
 
 def test_version():
     assert re.search(r"\d+\.\d+\.\d+", ok(run_cli("version")))
+    assert re.fullmatch(r"flexiconnect [\d.]+ \(commit ([0-9a-f]{7,}|unknown), (release|quick|sanitizer) build\)\n", ok(run_cli("version")))
 
 
 @pytest.mark.parametrize("arguments", [["no-such-command"], ["send"], ["--no-such-flag"], ["dlq", "show"], ["users", "add"], ["dlq", "replay"]])
@@ -318,7 +319,9 @@ class OnTerminal:
 
     def read_until(self, words):
         while words not in self.said:
-            assert select.select([self.terminal], [], [], 30)[0], self.said
+            ready = select.poll()
+            ready.register(self.terminal, select.POLLIN)
+            assert ready.poll(30_000), self.said
             try:
                 chunk = os.read(self.terminal, 4096)
             except OSError:  # the other end is closed

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/contract.md, row by row: statuses, messages, envelope, CORS, ways and ids."""
+"""docs/reference/contract.md, row by row: statuses, messages, envelope, CORS, ways and ids."""
 
 import concurrent.futures
 import random

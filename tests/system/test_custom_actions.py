@@ -142,7 +142,7 @@ def test_the_command_line_sends_it(make_instance, words):
 
 
 def test_the_documented_commands_are_those_of_the_example():
-    text = (ROOT / "docs/custom-actions.md").read_text()
+    text = (ROOT / "docs/guides/custom-actions.md").read_text()
     assert "FLEXI_ACTIONS_WORDS_URL=http://127.0.0.1:9000/words" in text and (ROOT / "examples/custom-action/words.py").exists()
     source = (ROOT / "examples/custom-action/words.py").read_text()
     imported = set(re.findall(r"^(?:import|from) (\w+)", source, re.MULTILINE))

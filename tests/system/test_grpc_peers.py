@@ -108,7 +108,7 @@ def test_our_client_is_right_with_a_grpcpp_server(grpcpp_server, case):
     grpc_peers.interop_with_our_client(grpcpp_server, case)
 
 
-# --- grpcurl, as docs/grpc.md shows it ---
+# --- grpcurl, as docs/reference/grpc.md shows it ---
 
 
 def test_grpcurl_learns_the_services_and_calls_them(server):

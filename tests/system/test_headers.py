@@ -7,7 +7,7 @@ import yaml
 from conftest import ROOT
 
 SOURCES = sorted((ROOT / "src/transports/http").glob("*.cpp"))
-# What only our own processes tell each other, and what is told to services of others (docs/custom-actions.md).
+# What only our own processes tell each other, and what is told to services of others (docs/guides/custom-actions.md).
 DOCUMENTED_ELSEWHERE = {"X-Flexi-Action", "X-Flexi-Process-Key"}
 
 

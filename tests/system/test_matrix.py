@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three actions × ways in × ways on × acknowledgements: every cell that is allowed works and leaves exactly one stored thing, the
-others are refused. docs/matrix.md is what was seen; `make matrix` writes it anew."""
+others are refused. docs/reference/matrix.md is what was seen; `make matrix` writes it anew."""
 
 import contextlib
 import os
@@ -13,21 +13,20 @@ from http_client import http_client
 from test_custom_actions import Service, ask
 from one_service import part
 
-MATRIX = ROOT / "docs/matrix.md"
+MATRIX = ROOT / "docs/reference/matrix.md"
 ACTIONS = ["log", "mail", "auth"]
 ACKS = ["accepted", "stored"]
 pytestmark = [embedded_only("starts what it compares itself, with RabbitMQ and without"), pytest.mark.long]
 ON = ["inproc", "http", "grpc", "rpc", "amqp", "auto"]
 WRITE = os.environ.get("FLEXI_WRITE_MATRIX") == "1"
 
-HEAD = """# The matrix
+HEAD = """# Transport matrix
 
-Every action by every way in and every way on, with each acknowledgement. This file is what a test saw
-(`tests/system/test_matrix.py`, which fails where it differs; `make matrix` writes it anew), driven by httpx, grpcio, pika
-and Cap'n Proto's own library. A cell names the way that the answer named, and means: the answer was a success, and
-exactly one thing was stored, under the caller's id. **400** is the refusal of what can't be promised: authentication is
-never only `accepted`. Of separate processes, `amqp` → names the transport by which the listener went on, as the service's own
-figures show.
+The built-in actions over each combination of inbound transport, onward transport and acknowledgement. `make matrix` generates this page from
+`tests/system/test_matrix.py`, which uses httpx, grpcio, pika and Cap'n Proto's own library. [WebSocket](websocket.md) and [NATS](nats.md) have their own tests.
+
+A cell shows the transport that the response named, and means that the request succeeded and was stored exactly once. **400** is a refusal: a login cannot be merely
+`accepted`. With separate processes, `amqp` → is followed by the transport that the listener used.
 """
 
 
@@ -123,7 +122,7 @@ def section(title, instance, amqp_url=None):
         with instance.client() as client:
             store = Store(client)
             for caller in callers:
-                text += [f"### In by {caller.name}", "", *table_of(caller, store, ways_on_of(client)), ""]
+                text += [f"### Inbound: {caller.name}", "", *table_of(caller, store, ways_on_of(client)), ""]
             eventually(lambda: client.get("/system").json()["data"]["queue"].get("depth") == 0, "the queue is empty")
             check_all(store)
             assert client.get("/dlq").json()["data"] == []
@@ -141,7 +140,7 @@ def compare(title, seen):
         published[title] = seen.rstrip()
         order = [name for name in TITLES if name in published]
         MATRIX.write_text(HEAD.rstrip() + "\n\n" + "\n\n".join(published[name] for name in order) + "\n")
-    assert published.get(title, "").split("\n") == seen.rstrip().split("\n"), "docs/matrix.md differs from what was seen: make matrix"
+    assert published.get(title, "").split("\n") == seen.rstrip().split("\n"), "docs/reference/matrix.md differs from what was seen: make matrix"
 
 
 def metric(url, name):
@@ -203,7 +202,7 @@ def cluster_section(cluster):
     titles = [*BY_LISTENER, *(f"amqp, listener by {via}" for via in BY_LISTENER), "auto"]
     rows = [f"| {action} | {ack} | " for action in ACTIONS for ack in ACKS]
     table = [row + " | ".join(cells[title][number] for title in titles) + " |" for number, row in enumerate(rows)]
-    return "\n".join([f"## {SEPARATE}", "", "### In by http", "", f"| action | ack | {' | '.join(titles)} |", "|---|---|" + "---|" * len(titles), *table, ""])
+    return "\n".join([f"## {SEPARATE}", "", "### Inbound: http", "", f"| action | ack | {' | '.join(titles)} |", "|---|---|" + "---|" * len(titles), *table, ""])
 
 
 BY_LISTENER = ["http", "grpc", "rpc"]  # FLEXI_PEERS_ORDER of the listener
@@ -250,7 +249,7 @@ def test_the_whole_matrix_is_published():
     assert [section.split("\n", 1)[0] for section in text.split("\n## ")[1:]] == TITLES
     for title, section in zip(TITLES, text.split("\n## ")[1:]):
         ways = {EMBEDDED: ["http", "grpc", "rpc"], RABBITMQ: ["http", "grpc", "rpc", "amqp"], SEPARATE: ["http"]}[title]
-        assert [line.removeprefix("### In by ") for line in section.splitlines() if line.startswith("### ")] == ways
+        assert [line.removeprefix("### Inbound: ") for line in section.splitlines() if line.startswith("### ")] == ways
         if title != SEPARATE:
             assert section.count(f"| action | ack | {' | '.join(ON)} |") == len(ways)
         else:

@@ -215,7 +215,7 @@ def open_folder():
 def test_make_run_services_starts_what_the_documentation_shows(open_folder, unique):
     if reason := rabbitmq.why_not():
         pytest.skip(reason)
-    shown = (ROOT / "docs/services.md").read_text()
+    shown = (ROOT / "docs/deployment/services.md").read_text()
     block = next(part for part in shown.split("```") if "export DSN" in part)
     tool = [str(ROOT / "tools/run-services")]
     names = subprocess.run([*tool, "--environment"], capture_output=True, text=True, check=True).stdout.split()

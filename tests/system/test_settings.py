@@ -60,8 +60,8 @@ def test_a_number_without_its_unit_is_refused(tmp_path):
 
 
 def test_the_manual_has_every_setting_as_it_is():
-    page = pathlib.Path(__file__).resolve().parents[2] / "docs/settings.md"
-    assert page.read_text() == run_cli("print-config", "--page").stdout, "`make settings` writes it"
+    page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/settings.md"
+    assert page.read_text() == run_cli("print-config", "--page").stdout, "`make reference` writes it"
 
 
 def test_the_settings_that_most_people_need(tmp_path):

@@ -24,7 +24,7 @@ spec:
   serviceName: broker-service
   podManagementPolicy: Parallel
   minReadySeconds: 3
-  # A volume that is left behind may hold messages: docs/kubernetes.md.
+  # A volume that is left behind may hold messages: docs/deployment/kubernetes.md.
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
     matchLabels: {app.kubernetes.io/name: broker-service}

@@ -104,7 +104,7 @@ int show_connectors(const ConnectorsOptions& options) {
     for (const auto* connector : chosen) add_connector_json(json, *connector);
     std::cout << json.end_array().take() << "\n";
   } else if (options.page) {
-    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make settings` generates this page from the "
+    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make reference` generates this page from the "
                  "program.\n";
     for (const auto* connector : chosen) print_connector_page(*connector);
   } else if (!options.name.empty()) {

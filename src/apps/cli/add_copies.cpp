@@ -75,7 +75,7 @@ void add_copy(Commands& commands) {
   auto& options = commands.keep<CopyOptions>();
   auto& request = options.request;
   auto& command = commands.add(
-      commands.app, "copy", "Move messages from a source to destinations, each stored once",
+      commands.app, "copy", "Copy messages from a source to destinations, in order and resumably",
       [&] { return commands.with_settings([&](const Settings& settings) { return copy_messages(settings, options); }); }, kServe);
   command.add_option("source", request.from, "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")->required();
   command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")->required();
@@ -142,9 +142,9 @@ void add_copies(Commands& commands) {
   auto& action = commands.keep<std::string>();
   auto& file = commands.keep<std::string>("-");
   auto& attempt = commands.add(
-      commands.app, "try", "Show what an action's `when` and `shape` make of a message",
+      commands.app, "try", "Show the result of an action's `when` and `shape` for a message",
       [&] { return commands.with_settings([&](const Settings& settings) { return try_action(settings, action, file); }); }, kOther);
-  attempt.add_option("action", action, "An action of the settings")->required();
+  attempt.add_option("action", action, "A configured action")->required();
   attempt.add_option("file", file, "The message; - (the default) reads it from standard input");
 
   add_copy(commands);

@@ -28,7 +28,7 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, DlqOptions& options, con
   command.add_option("--action", options.action, "Only of this action (log, orders) or destination (orders@erp)");
   if (which != DlqOptions::What::show && which != DlqOptions::What::groups)
     command.add_option("--reason", options.reason, "Only those with this reason, as `dlq groups` shows it");
-  if (which == DlqOptions::What::replay || which == DlqOptions::What::discard) command.add_flag("--all", options.all, "All that are there now");
+  if (which == DlqOptions::What::replay || which == DlqOptions::What::discard) command.add_flag("--all", options.all, "All current dead letters");
   if (which == DlqOptions::What::discard) command.add_flag("-y,--yes", options.yes, "Don't ask on a terminal");
   commands.add_target(command);
   return command;
@@ -38,17 +38,17 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, DlqOptions& options, con
 
 void add_dead_letters(Commands& commands) {
   auto& options = commands.keep<DlqOptions>();
-  auto& parent = commands.add(commands.app, "dlq", "Messages that failed for good", nullptr, kAsk);
+  auto& parent = commands.add(commands.app, "dlq", "Inspect, replay and discard dead letters", nullptr, kAsk);
   parent.require_subcommand(1);
   auto& list = add_one(commands, parent, options, "list", "List them, newest first", DlqOptions::What::list);
-  list.add_option("--limit", options.limit, "How many")->capture_default_str()->check(CLI::Range(1u, 500u));
-  list.add_option("--cursor", options.cursor, "Go on where an earlier list ended, which said how");
+  list.add_option("--limit", options.limit, "Maximum number to list")->capture_default_str()->check(CLI::Range(1u, 500u));
+  list.add_option("--cursor", options.cursor, "Continue at the cursor that an earlier list printed");
   add_one(commands, parent, options, "groups", "Count them by destination and reason", DlqOptions::What::groups);
   add_one(commands, parent, options, "show", "Show one with its payload and reason", DlqOptions::What::show)
       .add_flag("--payload-only", options.payload_only, "Print only the payload, unchanged, for editing and replay --payload");
-  add_one(commands, parent, options, "replay", "Put one, or all, back into the queue", DlqOptions::What::replay)
-      .add_option("--payload", options.payload, "A file with JSON that takes the place of the message's payload; - reads it from standard input");
-  add_one(commands, parent, options, "discard", "Drop one, or all, for good", DlqOptions::What::discard);
+  add_one(commands, parent, options, "replay", "Return one, or all, to the queue", DlqOptions::What::replay)
+      .add_option("--payload", options.payload, "A JSON file that replaces the message's payload; - reads standard input");
+  add_one(commands, parent, options, "discard", "Delete one, or all, permanently", DlqOptions::What::discard);
 }
 
 }  // namespace flexi::apps::cli

@@ -34,7 +34,7 @@ std::string age_text(std::int64_t seconds) {
 }
 
 std::string overview_table(const json::array& flows, std::size_t width) {
-  if (flows.empty()) return "no flows: add an action with `to` or `from` (docs/endpoints.md)\n";
+  if (flows.empty()) return "no flows: add an action with `to` or `from` (docs/guides/flows.md)\n";
   std::vector<std::vector<std::string>> rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "DETAILS"}};
   for (const auto& element : flows) {
     const auto& flow = element.as_object();

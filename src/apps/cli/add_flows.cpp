@@ -92,7 +92,7 @@ int reset_position(const Target& target, const FlowArguments& arguments) {
 }
 
 void add_backlog(Commands& commands, FlowArguments& arguments) {
-  auto& parent = commands.add(commands.app, "backlog", "Messages that wait for a destination", nullptr, kAsk);
+  auto& parent = commands.add(commands.app, "backlog", "List, reassign and discard the backlogs of destinations", nullptr, kAsk);
   parent.require_subcommand(1);
   commands.add_target(commands.add(parent, "list", "List the backlog of each destination, including parked ones", [&] {
     return list_endpoints(commands.reached(), "backlogs", {"pending", "delayed", "dead_letters"});
@@ -112,7 +112,7 @@ void add_backlog(Commands& commands, FlowArguments& arguments) {
 }
 
 void add_sources(Commands& commands, FlowArguments& arguments) {
-  auto& parent = commands.add(commands.app, "sources", "The sources that actions read", nullptr, kAsk);
+  auto& parent = commands.add(commands.app, "sources", "List, resume and reset sources", nullptr, kAsk);
   parent.require_subcommand(1);
   commands.add_target(commands.add(parent, "list", "List the sources with their states and positions", [&] {
     return list_endpoints(commands.reached(), "sources", {"taken", "duplicates"});

@@ -205,7 +205,7 @@ void add_messages(Commands& commands) {
 
   auto& search = add("search", "List waiting and delivered messages, newest first", search_flows);
   add_conditions(search, arguments, true);
-  search.add_option("--limit", arguments.limit, "How many")->capture_default_str()->check(CLI::Range(1U, 100'000U));
+  search.add_option("--limit", arguments.limit, "Maximum number to list")->capture_default_str()->check(CLI::Range(1U, 100'000U));
   search.add_option("--cursor", arguments.cursor, "Continue where an earlier search ended");
 
   auto& show = add("show", "Show one message with its attempts at each destination", show_flow_message);

@@ -2,6 +2,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "apps/cli/build_info.hpp"
 #include "apps/cli/commands.hpp"
 #include "apps/cli/completion.hpp"
 #include "apps/config/settings_page.hpp"
@@ -54,14 +55,14 @@ void add_role(Commands& commands, CLI::App& command) {
   for (const auto& role : all_roles())
     if (!role.command.empty()) names.emplace_back(role.command);
   const auto take = [&commands](const std::string& name) { commands.flags.role = {traits_of({name}).command}; };
-  command.fallthrough()->add_option_function<std::string>("--role", take, "Of this service alone, which has other defaults")->check(CLI::IsMember(names));
+  command.fallthrough()->add_option_function<std::string>("--role", take, "Use the defaults of this service")->check(CLI::IsMember(names));
 }
 
 void add_print_config(Commands& commands) {
   auto& common = commands.keep(false);
   auto& page = commands.keep(false);
   auto& command = commands.add(
-      commands.app, "print-config", "Print the effective settings as a file, with what each does",
+      commands.app, "print-config", "Print the effective settings as a commented configuration file",
       [&] {
         if (page) return std::cout << settings_page(), int{exit_ok};
         return commands.with_settings([&common](Settings settings) {
@@ -72,8 +73,8 @@ void add_print_config(Commands& commands) {
       },
       kOther);
   add_role(commands, command);
-  command.add_flag("--common", common, "Only those that most people need");
-  command.add_flag("--page", page, "Instead, every setting with its default as a page of the manual, docs/settings.md");
+  command.add_flag("--common", common, "Only the common settings");
+  command.add_flag("--page", page, "Print the reference page of all settings instead, in Markdown");
 }
 
 }  // namespace
@@ -81,15 +82,15 @@ void add_print_config(Commands& commands) {
 void add_settings(Commands& commands) {
   auto& connect = commands.keep(false);
   auto& check = commands.add(
-      commands.app, "check-config", "Check the settings: every problem at once",
+      commands.app, "check-config", "Check the settings, and report every problem",
       [&] { return commands.with_servable_settings([&connect](const Settings& settings) { return check_config(settings, connect); }); }, kOther);
   add_role(commands, check);
-  check.add_flag("--connect", connect, "Also try every source and destination of the actions, within 5 seconds; exit code 3 where one is not there");
+  check.add_flag("--connect", connect, "Also connect to every source and destination, within 5 seconds; exit code 3 if one is unavailable");
   add_print_config(commands);
   commands.add(
-      commands.app, "version", "Print the version",
+      commands.app, "version", "Print the version, commit and build type",
       [] {
-        std::cout << "flexiconnect " FLEXI_VERSION "\n";
+        std::cout << "flexiconnect " FLEXI_VERSION " (commit " << kCommit << ", " << kBuildType << " build)\n";
         return int{exit_ok};
       },
       kOther);

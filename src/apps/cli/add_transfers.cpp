@@ -8,8 +8,7 @@ namespace flexi::apps::cli {
 namespace {
 
 constexpr const char* kPlaces =
-    "A data folder, a PostgreSQL's DSN, a MongoDB's URI; or embedded, postgresql, mongodb, as the settings name them (default: whichever they name). "
-    "Others see a password on the command line: put it into DSN and MONGO_URI";
+    "A data folder, a PostgreSQL DSN, a MongoDB URI, or embedded, postgresql or mongodb from the settings (default: the configured stores). Other users can read a command line, so put passwords in DSN and MONGO_URI";
 
 void add_backups(Commands& commands) {
   auto& file = commands.keep<std::string>();
@@ -21,11 +20,11 @@ void add_backups(Commands& commands) {
     commands.add_data_dir(command);
     return command;
   };
-  add("backup", "Copy the data folder's contents into one file, while it is used or not",
+  add("backup", "Back up the data folder to one file, even while it is in use",
       [&file](const Settings& settings) { return backup_data(settings, file); });
-  add("restore", "Make a data folder from a backup", [&file, &queued](const Settings& settings) { return restore_data(settings, file, queued); })
+  add("restore", "Create a data folder from a backup", [&file, &queued](const Settings& settings) { return restore_data(settings, file, queued); })
       .add_option("--queued", queued,
-                  "What becomes of messages that wait in its queue and may have gone out since: keep them there, or park them among the failed ones")
+                  "What to do with queued messages, which may have been delivered since: keep them queued, or park them as dead letters")
       ->check(CLI::IsMember({"keep", "park"}));
 }
 
@@ -38,19 +37,19 @@ void add_export(Commands& commands) {
   command.add_option("file", options.file, "The file; it must not exist")->required();
   command.add_option("--from", options.from, kPlaces);
   commands.add_data_dir(command);
-  command.footer("Cut short, the same command goes on where it ended. The file holds password hashes.");
+  command.footer("If it is interrupted, the same command resumes. The file contains password hashes.");
 }
 
 void add_import(Commands& commands) {
   auto& options = commands.keep<ImportOptions>();
   auto& command = commands.add(
-      commands.app, "import", "Put what `export` wrote into the data folder or a database",
+      commands.app, "import", "Import a file written by `export` into the data folder or a database",
       [&] { return commands.with_settings([&](const Settings& settings) { return import_data(settings, options); }); }, kData);
   command.add_option("file", options.file, "The file")->required();
-  command.add_option("--only", options.only, "users or logs; else all that the file holds")->check(CLI::IsMember({"users", "logs"}));
+  command.add_option("--only", options.only, "users or logs (default: both)")->check(CLI::IsMember({"users", "logs"}));
   command.add_option("--to", options.to, kPlaces);
   commands.add_data_dir(command);
-  command.footer("What is there already stays, so it may be run again: it goes on where it ended.");
+  command.footer("Existing data is kept, so running it again resumes the import.");
 }
 
 }  // namespace

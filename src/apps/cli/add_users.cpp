@@ -33,10 +33,10 @@ void add_users(Commands& commands) {
   auto& adding = add("add", "Add an account; its password is typed, or read from standard input", UsersOptions::What::add);
   adding.add_option("--first-name", options.first_name, "First name");
   adding.add_option("--last-name", options.last_name, "Last name");
-  adding.add_flag("--create", options.create, "Make the data folder where there is none: a server finds the account when it uses this folder");
+  adding.add_flag("--create", options.create, "Create the data folder if it does not exist");
   add("list", "List the accounts", UsersOptions::What::list);
   add("disable", "Refuse this account's logins", UsersOptions::What::disable);
-  add("enable", "Accept them again", UsersOptions::What::enable);
+  add("enable", "Allow this account's logins again", UsersOptions::What::enable);
   add("delete", "Delete an account", UsersOptions::What::remove);
   add("reset-password", "Set a new password, typed or from standard input", UsersOptions::What::reset_password);
 }

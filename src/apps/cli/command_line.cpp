@@ -35,7 +35,7 @@ constexpr const char* kFooter =
     "  flexiconnect export all moving.jsonl           users and log entries, for another store\n"
     "\n"
     "Every setting is a flag, a variable and a key of flexiconnect.toml: --http-listen, FLEXI_HTTP_LISTEN, [http] listen.\n"
-    "`flexiconnect print-config --common` shows those that most people need, `print-config` all, `--help-all` their flags.\n"
+    "`flexiconnect print-config --common` shows the common ones, `print-config` all, and `--help-all` their flags.\n"
     "Exit codes: 0 done, 1 refused, 2 usage, 3 unreachable.";
 
 /// Whether the program, or any of its commands, has an option of this name with a value.
@@ -84,11 +84,11 @@ void add_serving(Commands& commands) {
             commands.flags.role = {role.command};
             return serve(commands);
           }, kServe)
-          .fallthrough()->footer("Every setting is a flag here, too: flexiconnect --help-all lists them.");
+          .fallthrough()->footer("Every setting is also a flag; flexiconnect --help-all lists them.");
 }
 
 int run_command_line(int argc, char** argv) {
-  CLI::App app("FlexiConnect: one message, any transport, stored once.", "flexiconnect");
+  CLI::App app("FlexiConnect moves messages between sources, services and destinations, and can say where each one is.", "flexiconnect");
   app.footer(kFooter);
   app.set_version_flag("--version", "flexiconnect " FLEXI_VERSION);
   app.require_subcommand(0, 1);
@@ -100,7 +100,7 @@ int run_command_line(int argc, char** argv) {
   app.add_flag_callback("--help-all", [&] {
     std::cout << app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::Normal);
     throw CLI::Success();
-  }, "Show this with every setting's flag")->trigger_on_parse();
+  }, "Show this help with the flags of all settings")->trigger_on_parse();
 
   try {
     app.parse(arguments_of(app, argc, argv));

@@ -41,7 +41,7 @@ CLI::Validator counted_in(std::chrono::milliseconds unit) {
 }
 
 void SettingFlags::add_to(CLI::App& command, const std::string& group) {
-  command.add_option("--config", config_file, "Settings file (default: ./flexiconnect.toml where it exists; FLEXI_CONFIG)");
+  command.add_option("--config", config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   for (auto& setting : runtime::list_settings([](runtime::OptionVisitor& v) { Settings().describe(v); })) {
     if (setting.is_secret) continue;
     auto take = [this, flag = setting.flag](const std::string& value) { given.emplace_back(flag, value); };
@@ -65,7 +65,7 @@ CLI::App& Commands::add(CLI::App& parent, const std::string& name, const std::st
 void Commands::add_url(CLI::App& command, const char* what) { command.add_option("--url", target.url, what)->transform(kAddress); }
 
 void Commands::add_target(CLI::App& command, bool with_json) {
-  add_url(command, "Where FlexiConnect is; else where the settings let it listen");
+  add_url(command, "The server's address (default: http.listen in the settings)");
   command.get_option("--url")->envname("FLEXI_URL");
   command.add_option("--token-file", target.token_file, "File with the administrator's token")->envname("FLEXI_ADMIN_TOKEN_FILE");
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");

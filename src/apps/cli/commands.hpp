@@ -15,7 +15,7 @@ namespace flexi::apps::cli {
 
 // The headings of the help.
 inline constexpr const char* kServe = "Serve (without a command: everything in this process)";
-inline constexpr const char* kAsk = "Ask a running server";
+inline constexpr const char* kAsk = "Query a running server";
 inline constexpr const char* kData = "Work on the data folder";
 inline constexpr const char* kOther = "Settings and shell";
 

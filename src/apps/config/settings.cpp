@@ -132,7 +132,7 @@ PeerOptions::PeerOptions(Profile profile) {
 
 void PeerOptions::describe(runtime::OptionVisitor& v) {
   for (auto& [name, endpoints] : services) v.field(name, endpoints, find_service(name)->peers_doc, {.audience = runtime::kEveryday});
-  v.field("order", order, "Transports by which the listener, and all that reads, call these services, in the order in which they are tried");
+  v.field("order", order, "Transports that the listener and read requests use to call these services, in order of preference");
 }
 
 runtime::Problems PeerOptions::validate() const {
@@ -164,40 +164,39 @@ Settings Settings::of(Role role, Profile profile) {
 
 
 void Settings::describe(runtime::OptionVisitor& v) {
-  v.field("profile", profile, "container changes default addresses, and nothing else: a service listens on 0.0.0.0:80 (gRPC 50001, RPC 5001) and finds the others as authentication-service, "
-          "logger-service, mail-service, rabbitmq, mongo, mailhog", {.never_empty = true, .one_of = "host, container", .audience = runtime::kEveryday});
-  v.field("data_dir", data_dir, "Folder for all that this process stores; each process needs its own", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("storage", storage, "embedded keeps what no database is named for in the data folder; auto does so where everything is one process, and else wants a database",
+  v.field("profile", profile, "container changes only default addresses: a service listens on 0.0.0.0:80 (gRPC 50001, RPC 5001) and finds the others as authentication-service, logger-service, mail-service, rabbitmq, mongo and mailhog", {.never_empty = true, .one_of = "host, container", .audience = runtime::kEveryday});
+  v.field("data_dir", data_dir, "Folder for this process's data; each process needs its own", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("storage", storage, "embedded stores data in the data folder if no database is configured for it; auto does that in a single process, and requires a database for a separate service",
           {.never_empty = true, .one_of = "auto, embedded", .audience = runtime::kEveryday});
-  v.field("admin_token_file", admin_token_file, "File with the administrator's token, which reading and administering want unless the process listens on loopback only", {.audience = runtime::kEveryday});
-  v.field("admin_token_always", admin_token_always, "Want that token on loopback, too: set it behind a proxy on this machine", {.audience = runtime::kEveryday});
-  v.field("example_user", example_user, "Create the user admin@example.com where there are no users; auto: only where this process listens on loopback only",
+  v.field("admin_token_file", admin_token_file, "File with the administrator's token, which callers from other machines need for reading and administration", {.audience = runtime::kEveryday});
+  v.field("admin_token_always", admin_token_always, "Require the administrator's token on loopback too; set this behind a proxy on the same machine", {.audience = runtime::kEveryday});
+  v.field("example_user", example_user, "Create the user admin@example.com if there are no users; auto: only if the process listens on loopback only",
           {.never_empty = true, .one_of = "auto, yes, no", .audience = runtime::kEveryday});
   v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
-  v.field("log_level", log_level, "Least important messages of the program that are printed", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
-  v.field("log_format", log_format, "json prints one object a line, human is for reading; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human", .audience = runtime::kEveryday});
-  v.field("stop_grace", stop_grace, "When the process is stopped: how long running requests may take to end; Docker kills it after 10 s", {.least = 0, .most = std::chrono::hours(1)});
+  v.field("log_level", log_level, "Lowest severity of the program's own log", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
+  v.field("log_format", log_format, "json prints one object per line, human prints text; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human", .audience = runtime::kEveryday});
+  v.field("stop_grace", stop_grace, "Time for running requests to finish at shutdown; Docker kills the process after 10 s", {.least = 0, .most = std::chrono::hours(1)});
   v.group("peers", "Services that run in other processes", peers);
-  v.group("tls", "Certificates for HTTP, gRPC and RPC; those in grpc, grpc_client and amqp win where they are set", tls);
+  v.group("tls", "Certificates for HTTP, gRPC and RPC; those in grpc, grpc_client and amqp override them", tls);
   each_transport([&v](auto& transport) { transport.describe(v); });
   v.group("amqp", "RabbitMQ", amqp);
   v.group("spool", "Where accepted messages wait while RabbitMQ is down", spool);
-  v.group("broker", "How requests go, and how many", broker);
-  v.sections("actions", "Action of your own", "url, to", actions, {.route = broker.custom});
+  v.group("broker", "Routing and limits of requests", broker);
+  v.sections("actions", "Custom action", "url, to", actions, {.route = broker.custom});
   v.group("authentication", "Logins, passwords and tokens", authentication);
   each_database([&v](auto& database) { database.describe(v); });
   v.group("logger", "Readers that follow the log", logger);
   v.group("logs", "Log entries in the data folder", logs);
   v.group("idempotency", "Idempotency keys", idempotency);
-  v.group("published", "Messages on their way through RabbitMQ", published);
+  v.group("published", "Tracking of messages in RabbitMQ", published);
   v.group("mail", "Writing and rendering mails", mail);
   v.group("mailbox", "Mails that are caught and not sent", mailbox);
   v.group("smtp", "The SMTP server that mails are sent to", smtp);
   v.group("sent_mails", "Mails that were sent by SMTP", sent_mails);
-  v.group("queue", "The embedded queue, which is used where there is no RabbitMQ", queue);
+  v.group("queue", "The embedded queue, which is used without RabbitMQ", queue);
   v.group("front_end", "The page", front_end);
-  v.group("alerts", "Who is told when something goes wrong (docs/alerts.md)", alerts);
-  v.group("lab", "Racing the transports (docs/lab.md)", lab);
+  v.group("alerts", "Notifications about problems (docs/guides/alerts.md)", alerts);
+  v.group("lab", "Comparing the transports (docs/guides/lab.md)", lab);
 }
 
 runtime::Problems Settings::validate() const {

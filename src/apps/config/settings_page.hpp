@@ -5,7 +5,7 @@
 
 namespace flexi::apps {
 
-/// The manual's page of all settings, in Markdown: docs/settings.md.
+/// The manual's page of all settings, in Markdown: docs/reference/settings.md.
 std::string settings_page();
 
 }  // namespace flexi::apps

@@ -96,12 +96,12 @@ std::vector<RoleTraits> make_roles() {
 }  // namespace
 
 const std::vector<Service> kServices = {
-    {.name = kLogger, .ports = "83", .peers_doc = "The same for the logger service", .actions = {actions::kLog}, .administers = {"logs."}, .keeps = stores::kLogs,
+    {.name = kLogger, .ports = "83", .peers_doc = "Addresses of the logger service, one per transport; used if it does not run in this process", .actions = {actions::kLog}, .administers = {"logs."}, .keeps = stores::kLogs,
      .get = actions::kLogsGet, .known = actions::kLogsKnown, .check = services::logger::check_log, .make = make_logger},
     {.name = kAuthentication, .ports = "82",
-     .peers_doc = "Where the authentication service is, one address for each transport; used where it does not run in this process",
+     .peers_doc = "Addresses of the authentication service, one per transport; used if it does not run in this process",
      .actions = {actions::kAuth}, .administers = {"users.", "me."}, .keeps = stores::kUsers, .make = make_authentication},
-    {.name = "mail", .ports = "84", .peers_doc = "The same for the mail service; empty: this process never calls it", .actions = {actions::kMail}, .administers = {"mails."}, .keeps = stores::kSentMails,
+    {.name = "mail", .ports = "84", .peers_doc = "Addresses of the mail service, one per transport; empty: this process never calls it", .actions = {actions::kMail}, .administers = {"mails."}, .keeps = stores::kSentMails,
      .get = actions::kMailsGet, .known = actions::kMailsKnown, .check = services::mail::check_mail, .idempotent = runtime::policies::Idempotent::no, .make = make_mail}};
 
 const Service* find_service(std::string_view name) {

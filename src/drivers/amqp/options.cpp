@@ -22,41 +22,40 @@ void AmqpOptions::describe(runtime::OptionVisitor& v) {
   v.field("url", url, "RabbitMQ 3.10 or later: amqp://user:password@host:port/vhost, amqps:// for TLS; empty: the embedded queue is used",
           {.secret = true, .also_env = "AMQP_URI", .audience = runtime::kEveryday});
   v.field("tls_ca_file", tls_ca_file, "PEM file with the authorities that may sign RabbitMQ's certificate; empty: those of [tls]");
-  v.field("tls_certificate_file", tls_certificate_file, "PEM file with a certificate chain shown to RabbitMQ; empty: that of [tls]");
+  v.field("tls_certificate_file", tls_certificate_file, "PEM file with the client certificate chain for RabbitMQ; empty: that of [tls]");
   v.field("tls_key_file", tls_key_file, "PEM file with that certificate's key");
-  v.field("tls_verify", tls_verify, "Check RabbitMQ's certificate, and that it is for its host name");
-  v.field("prefix", prefix, "Put before the name of every exchange and queue, so that several systems can share a virtual host");
-  v.field("prefetch", prefetch, "Messages of one queue that are taken from RabbitMQ and not yet finished; all of them are in memory", {.least = 1, .most = 10'000});
+  v.field("tls_verify", tls_verify, "Verify RabbitMQ's certificate and host name");
+  v.field("prefix", prefix, "Prefix of every exchange and queue name, so that several systems can share a virtual host");
+  v.field("prefetch", prefetch, "Unacknowledged messages per queue; all of them are held in memory", {.least = 1, .most = 10'000});
   v.field("concurrency", concurrency, "Messages of one queue that are handled at once; 1 keeps their order", {.least = 1, .most = {prefetch, "prefetch"}});
   v.field("confirm_window", confirm_window, "Messages that are sent and not yet confirmed by RabbitMQ", {.least = 1, .most = 65'535});
   v.field("max_waiting", max_waiting, "Messages that may wait to be published; one more is refused with 429", {.least = 1, .most = 10'000'000});
-  v.field("max_waiting_bytes", max_waiting_bytes, "Memory for them; beyond it messages are refused with 429", {.least = 1 << 20, .most = std::int64_t{1} << 40});
-  v.field("max_body_bytes", max_body_bytes, "Largest message; a larger one is refused, or becomes a dead letter where it comes from elsewhere", {.least = 1024, .most = 128 << 20});
+  v.field("max_waiting_bytes", max_waiting_bytes, "Memory for messages that wait to be published; beyond it they are refused with 429", {.least = 1 << 20, .most = std::int64_t{1} << 40});
+  v.field("max_body_bytes", max_body_bytes, "Largest message; a larger one is refused, or becomes a dead letter if another program published it", {.least = 1024, .most = 128 << 20});
   v.field("max_waiters", max_waiters, "Callers that may wait until their message is stored; one more is refused with 429", {.least = 0, .most = 10'000'000});
-  v.field("max_transient", max_transient, "Logins that may wait in RabbitMQ; one more is refused. Part of the queue flexi.logins: delete that queue after a change",
+  v.field("max_transient", max_transient, "Logins that may wait in RabbitMQ; one more is refused. This is an argument of the queue flexi.logins: delete that queue after a change",
           {.least = 1, .most = 10'000'000});
-  v.field("retry_steps", retry_steps, "Retry queues, each with a longer delay, that every queue has; 0: nothing is tried again", {.least = 0, .most = 10});
-  v.field("retry_delay", retry_delay, "Pause before a failed message is tried again, the first time", {.least = 1ms, .most = 24h});
-  v.field("retry_factor", retry_factor, "Each further pause is longer by this factor", {.least = 1, .most = 100});
-  v.field("max_attempts", max_attempts, "Failed attempts after which a message becomes a dead letter; one that nobody took (connection refused, 429, 503) doesn't count",
+  v.field("retry_steps", retry_steps, "Retry queues per queue, each with a longer delay; 0: no retries", {.least = 0, .most = 10});
+  v.field("retry_delay", retry_delay, "Delay before the first retry of a failed message", {.least = 1ms, .most = 24h});
+  v.field("retry_factor", retry_factor, "Factor by which each further delay grows", {.least = 1, .most = 100});
+  v.field("max_attempts", max_attempts, "Failed attempts after which a message becomes a dead letter; a refused connection, 429 and 503 do not count",
           {.least = 1, .most = 1'000'000, .audience = runtime::kEveryday});
-  v.field("delivery_limit", delivery_limit, "Deliveries that end without an answer, as in a crash, after which RabbitMQ makes a message a dead letter. Part of the queues: after a "
-          "change they must be migrated (docs/rabbitmq.md)", {.least = 1, .most = 1'000'000});
+  v.field("delivery_limit", delivery_limit, "Unacknowledged deliveries, as in a crash, after which RabbitMQ dead-letters a message. This is a queue argument: migrate the queues after a change (docs/deployment/rabbitmq.md)", {.least = 1, .most = 1'000'000});
   v.field("attempt_timeout", attempt_timeout, "Time that one attempt to handle a message may take", {.least = 1ms, .most = 24h});
   v.field("max_wait", max_wait, "How long a caller without a deadline waits until its message is stored", {.least = 1ms, .most = 24h});
-  v.field("request_timeout", request_timeout, "Time-out of a request from the queue flexi.requests that names none", {.least = 1ms, .most = 24h});
-  v.field("max_request_timeout", max_request_timeout, "Longest time-out that such a request may ask for", {.least = 1ms, .most = 24h});
-  v.field("heartbeat", heartbeat, "A connection on which nothing came for twice this time is given up", {.least = 1s, .most = 10min});
+  v.field("request_timeout", request_timeout, "Default time-out of a request from the queue flexi.requests", {.least = 1ms, .most = 24h});
+  v.field("max_request_timeout", max_request_timeout, "Longest time-out that a request from flexi.requests may ask for", {.least = 1ms, .most = 24h});
+  v.field("heartbeat", heartbeat, "Heartbeat interval; a connection that is silent for twice this time is closed", {.least = 1s, .most = 10min});
   v.field("connect_timeout", connect_timeout, "Time to connect to one address", {.least = 20ms, .most = 1min});
   v.field("handshake_timeout", handshake_timeout, "Time for TLS and the login", {.least = 100ms, .most = 1min});
-  v.field("answer_timeout", answer_timeout, "A connection whose server lives, and has not answered a question for this time, is made anew", {.least = 1s, .most = 1h});
-  v.field("reconnect_delay", reconnect_delay, "First pause before connecting again", {.least = 1ms, .most = 1min});
-  v.field("max_reconnect_delay", max_reconnect_delay, "Longest pause before connecting again", {.least = {reconnect_delay, "reconnect_delay"}, .most = 24h});
-  v.field("reconnect_patience", reconnect_patience, "How long messages wait for a lost connection to come back before they go another way", {.least = 0, .most = 1min});
-  v.field("listener_patience", listener_patience, "How long a caller that waits until its message is stored waits for a listener to appear", {.least = 0, .most = 1min});
-  v.field("recheck", recheck, "How often an exchange or queue that exists with other arguments is looked at again", {.least = 100ms, .most = 24h, .audience = runtime::kInternal});
-  v.field("browse_messages", browse_messages, "Dead letters of one queue that a list looks through", {.least = 1, .most = 1'000'000});
-  v.field("browse_bytes", browse_bytes, "Memory that they may take", {.least = 1 << 20, .most = std::int64_t{1} << 40});
+  v.field("answer_timeout", answer_timeout, "Time for RabbitMQ to reply to a command before the connection is re-established", {.least = 1s, .most = 1h});
+  v.field("reconnect_delay", reconnect_delay, "First delay before reconnecting", {.least = 1ms, .most = 1min});
+  v.field("max_reconnect_delay", max_reconnect_delay, "Longest delay before reconnecting", {.least = {reconnect_delay, "reconnect_delay"}, .most = 24h});
+  v.field("reconnect_patience", reconnect_patience, "How long messages wait for a lost connection before they use another transport or the spool", {.least = 0, .most = 1min});
+  v.field("listener_patience", listener_patience, "How long a caller with ack: stored waits for a listener to appear", {.least = 0, .most = 1min});
+  v.field("recheck", recheck, "Interval between checks of an exchange or queue that exists with other arguments", {.least = 100ms, .most = 24h, .audience = runtime::kInternal});
+  v.field("browse_messages", browse_messages, "Dead letters per queue that a listing covers", {.least = 1, .most = 1'000'000});
+  v.field("browse_bytes", browse_bytes, "Memory for the dead letters of a listing", {.least = 1 << 20, .most = std::int64_t{1} << 40});
 }
 
 runtime::Problems AmqpOptions::validate() const {

@@ -19,7 +19,7 @@ std::int64_t time_before_now(std::chrono::milliseconds age) { return core::to_un
 
 void MailboxOptions::describe(runtime::OptionVisitor& v) {
   v.field("retention_age", retention_age, "Caught mails older than this are removed, e.g. 90d; 0 keeps them", {.least_bare = runtime::kRemovesByAge, .least = 0, .audience = runtime::kEveryday});
-  v.field("retention_max_bytes", retention_max_bytes, "The oldest caught mails are removed when all together take more, e.g. 500MB; 0 keeps them",
+  v.field("retention_max_bytes", retention_max_bytes, "The oldest caught mails are removed when their total size exceeds this, e.g. 500MB; 0 keeps them",
           {.least_bare = runtime::kRemovesBySize, .least = 0, .audience = runtime::kEveryday});
   v.field("remember_removed", remember_removed, "How long the id of a removed mail is remembered, so that the same message again does not bring it back",
           {.least_bare = runtime::kForgetsByAge, .least = 0});

@@ -49,13 +49,13 @@ void SmtpOptions::describe(runtime::OptionVisitor& v) {
   v.field("password", password, "Password of the login", {.secret = true, .also_env = "MAIL_PASSWORD", .audience = runtime::kEveryday});
   v.field("encryption", encryption, "ssl is TLS from the start; tls is STARTTLS, and a server without it is refused", {.also_env = "MAIL_ENCRYPTION", .one_of = "none, ssl, tls", .audience = runtime::kEveryday});
   v.field("ca_file", ca_file, "PEM file with the authorities that may sign the server's certificate; empty: the system's");
-  v.field("helo_name", helo_name, "Name by which this machine introduces itself (EHLO); empty: its full name, else its address", {.also_env = "MAIL_HELO"});
-  v.field("connect_timeout", connect_timeout, "Time to connect, with the look-up of the name and TLS", {.least = 10ms});
-  v.field("timeout", timeout, "Time for one whole mail; 0: 5 minutes for each answer of the server, 10 once it has the mail", {.least = 10ms, .or_zero = true});
-  v.field("deferred_retry", deferred_retry, "Least time before a mail that the server refuses for now (4xx) is tried again", {.least = 1ms, .most = 24h});
-  v.field("deferred_for", deferred_for, "How long a mail that others received is tried again for a recipient whom the server refuses for now (4xx)",
+  v.field("helo_name", helo_name, "Name in EHLO; empty: the machine's full name, or else its address", {.also_env = "MAIL_HELO"});
+  v.field("connect_timeout", connect_timeout, "Time to connect, including the DNS lookup and TLS", {.least = 10ms});
+  v.field("timeout", timeout, "Time for one whole mail; 0: 5 minutes for each reply, and 10 for the reply to the message", {.least = 10ms, .or_zero = true});
+  v.field("deferred_retry", deferred_retry, "Minimum delay before a deferred mail (4xx) is retried", {.least = 1ms, .most = 24h});
+  v.field("deferred_for", deferred_for, "How long a deferred recipient (4xx) is retried after the other recipients received the mail",
           {.least = {deferred_retry, "deferred_retry"}, .most = 30 * 24h});
-  v.field("connections", connections, "Mails that are sent at once, each over a connection that is kept", {.least = 1, .most = 64});
+  v.field("connections", connections, "Mails that are sent at once, each over a persistent connection", {.least = 1, .most = 64});
   v.field("queue_limit", queue_limit, "Mails that may wait for a connection; one more is refused with 429", {.least = 1, .most = 100'000});
 }
 

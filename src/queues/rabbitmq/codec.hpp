@@ -74,7 +74,7 @@ core::DeadLetter read_dead_letter(std::string_view action, const std::string& qu
 
 /// Whether a message of this action holds a password or a token: it is never kept.
 bool holds_secret(std::string_view action);
-/// Whether another attempt can help. Source: docs/errors.md
+/// Whether another attempt can help. Source: docs/reference/errors.md
 bool may_heal(core::ErrorKind kind);
 
 }  // namespace flexi::queues::rabbitmq

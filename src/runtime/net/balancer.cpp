@@ -29,11 +29,11 @@ constexpr std::chrono::milliseconds kPatience{250};
 
 void BalancerOptions::describe(OptionVisitor& v) {
   using namespace std::chrono_literals;
-  v.field("connect_timeout", connect_timeout, "Time to connect to an address; then it is set aside", {.least = 20ms, .most = 1min});
-  v.field("set_aside", set_aside, "How long an address that fails is not called, the first time; each further failure doubles it", {.least = 0, .most = 24h});
-  v.field("max_set_aside", max_set_aside, "Longest time that an address is not called", {.least = {set_aside, "set_aside"}, .most = 24h});
-  v.field("failures", failures, "Failed calls in a row after which an address is set aside; 0: only when it can't be reached", {.least = 0, .most = 1'000'000});
-  v.field("resolve_interval", resolve_interval, "How often a service's host name is looked up again", {.least = 100ms, .most = 24h});
+  v.field("connect_timeout", connect_timeout, "Time to connect to an address before it is ejected", {.least = 20ms, .most = 1min});
+  v.field("set_aside", set_aside, "How long a failing address is ejected at first; each further failure doubles it", {.least = 0, .most = 24h});
+  v.field("max_set_aside", max_set_aside, "Longest time that an address is ejected", {.least = {set_aside, "set_aside"}, .most = 24h});
+  v.field("failures", failures, "Consecutive failed calls after which an address is ejected; 0: only when it is unreachable", {.least = 0, .most = 1'000'000});
+  v.field("resolve_interval", resolve_interval, "Interval between DNS lookups of a service's host name", {.least = 100ms, .most = 24h});
 }
 
 Balancer::Balancer(runtime::TaskScope& scope, BalancerOptions options, Authority peer, std::shared_ptr<PeerHealth> health, LookUp look_up)

@@ -5,15 +5,15 @@ namespace flexi::runtime::net {
 
 void TlsOptions::describe(runtime::OptionVisitor& v) {
   v.field("certificate_file", certificate_file,
-          "PEM file with the certificate chain: with it HTTP, gRPC and RPC are served over TLS; also shown to servers that ask for one",
+          "PEM file with the certificate chain; enables TLS for HTTP, gRPC and RPC, and is the client certificate for servers that ask for one",
           {.audience = runtime::kEveryday});
   v.field("key_file", key_file, "PEM file with the certificate's key", {.audience = runtime::kEveryday});
   v.field("ca_file", ca_file,
           "PEM file with the authorities that may sign the certificates of https://, grpcs://, rpcs:// and amqps:// servers; empty: the system's",
           {.audience = runtime::kEveryday});
   v.field("verify", verify,
-          "Check the certificates of these servers, and that they are for their host names; false is for a test only, because anybody could answer");
-  v.field("client_ca_file", client_ca_file, "PEM file with authorities: every caller must show a certificate that one of them signed (mutual TLS)");
+          "Verify the certificates and host names of these servers; false is unsafe, and only for tests");
+  v.field("client_ca_file", client_ca_file, "PEM file with authorities; every caller must present a certificate signed by one of them (mutual TLS)");
 }
 
 runtime::Problems TlsOptions::validate() const {

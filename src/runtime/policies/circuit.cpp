@@ -11,9 +11,9 @@ std::int64_t in_nanoseconds(std::chrono::milliseconds time) { return std::chrono
 }  // namespace
 
 void CircuitOptions::describe(OptionVisitor& v) {
-  v.field("failures", failures, "Failures in a row after which a transport is set aside; 0: never", {.least = 0, .most = 1'000'000});
-  v.field("ejection", ejection, "How long it is set aside the first time; each further failure doubles it", {.least = 1});
-  v.field("max_ejection", max_ejection, "Longest time that it is set aside", {.least = {ejection, "ejection"}});
+  v.field("failures", failures, "Consecutive failures after which a transport is ejected; 0: never", {.least = 0, .most = 1'000'000});
+  v.field("ejection", ejection, "How long it is ejected at first; each further failure doubles it", {.least = 1});
+  v.field("max_ejection", max_ejection, "Longest time that it is ejected", {.least = {ejection, "ejection"}});
 }
 
 Circuit::Entry Circuit::enter(const Now& now) {

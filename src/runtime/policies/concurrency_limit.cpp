@@ -12,7 +12,7 @@ constexpr std::int64_t kFewestSamples = 10;  // fewer say nothing about latency
 }  // namespace
 
 void ConcurrencyLimitOptions::describe(OptionVisitor& v) {
-  v.field("initial", initial, "Requests of one action that may run at once at first; the limit then follows how fast they are answered. 0: no limit",
+  v.field("initial", initial, "Initial limit on concurrent requests per action; it then adapts to their latency. 0: no limit",
           {.least = {min, "min"}, .most = {max, "max"}, .or_zero = true});
   v.field("min", min, "The limit never falls below this", {.least = 1});
   v.field("max", max, "The limit never rises above this", {.least = {min, "min"}, .most = 1'000'000});

@@ -6,11 +6,11 @@
 namespace flexi::runtime::policies {
 
 void RateLimitOptions::describe(OptionVisitor& v) {
-  v.field("per_second", per_second, "Requests per second that are let through in all; more get 429. 0: no limit", {.least = 0, .most = 1'000'000'000, .audience = kEveryday});
-  v.field("burst", burst, "Requests that are let through at once after a quiet time", {.least = 1, .most = 1'000'000});
-  v.field("caller_per_second", caller_per_second, "Requests per second of one caller; all without a login count as one. 0: no limit", {.least = 0, .most = 1'000'000'000, .audience = kEveryday});
-  v.field("caller_burst", caller_burst, "Requests of one caller that are let through at once after a quiet time", {.least = 1, .most = 1'000'000});
-  v.field("max_callers", max_callers, "Callers that are told apart; further ones share one limit", {.least = 16, .most = 10'000'000});
+  v.field("per_second", per_second, "Requests per second in total; further ones get 429. 0: no limit", {.least = 0, .most = 1'000'000'000, .audience = kEveryday});
+  v.field("burst", burst, "Burst size in total", {.least = 1, .most = 1'000'000});
+  v.field("caller_per_second", caller_per_second, "Requests per second of one caller; anonymous callers count as one. 0: no limit", {.least = 0, .most = 1'000'000'000, .audience = kEveryday});
+  v.field("caller_burst", caller_burst, "Burst size of one caller", {.least = 1, .most = 1'000'000});
+  v.field("max_callers", max_callers, "Callers that are tracked separately; further ones share one limit", {.least = 16, .most = 10'000'000});
 }
 
 TokenBucket::Rate TokenBucket::Rate::per_second(double rate, std::int64_t burst) {

@@ -18,11 +18,11 @@ namespace asio = boost::asio;
 using std::chrono::milliseconds;
 
 void RetryOptions::describe(OptionVisitor& v) {
-  v.field("attempts", attempts, "Attempts for one request in all; 1: none is tried again", {.least = 1, .most = 20});
-  v.field("base_delay", base_delay, "Longest pause before the second attempt; it is random, and the limit doubles with each attempt", {.least = 0});
-  v.field("max_delay", max_delay, "Longest pause between two attempts; a service that asks for a longer one is not tried again", {.least = {base_delay, "base_delay"}});
-  v.field("budget", budget, "Further attempts per request, on average: 0.2 is one for five requests, so that an outage is not multiplied", {.least = 0, .most = 1});
-  v.field("reserve", reserve, "Further attempts that a quiet time saves up", {.least = 0, .most = 1'000'000, .audience = kInternal});
+  v.field("attempts", attempts, "Total attempts per request; 1: no retries", {.least = 1, .most = 20});
+  v.field("base_delay", base_delay, "Upper bound of the random delay before the second attempt; it doubles with each attempt", {.least = 0});
+  v.field("max_delay", max_delay, "Longest delay between attempts; a service that asks for a longer one is not retried", {.least = {base_delay, "base_delay"}});
+  v.field("budget", budget, "Average retries per request: 0.2 allows one per five requests, so that retries do not multiply an outage", {.least = 0, .most = 1});
+  v.field("reserve", reserve, "Retries that can be saved up while there are no failures", {.least = 0, .most = 1'000'000, .audience = kInternal});
 }
 
 namespace {

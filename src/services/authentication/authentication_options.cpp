@@ -9,16 +9,16 @@ using namespace std::chrono_literals;
 void AuthenticationOptions::describe(runtime::OptionVisitor& visitor) {
   visitor.group("passwords", "How passwords are hashed and checked", passwords);
   visitor.group("lockout", "How long an account must wait after failed logins", lockout);
-  visitor.field("min_password_length", min_password_length, "Least length of a new password, in characters", {.least = 8, .most = 64, .audience = runtime::kEveryday});
-  visitor.field("common_passwords_file", common_passwords_file, "File with passwords that are refused because they are common, one a line, beside those that the program knows");
-  visitor.field("wide_password_column", wide_password_column, "Say true once the migration that makes room for Argon2id in PostgreSQL's table of users has been run (docs/accounts.md)");
+  visitor.field("min_password_length", min_password_length, "Minimum length of a new password, in characters", {.least = 8, .most = 64, .audience = runtime::kEveryday});
+  visitor.field("common_passwords_file", common_passwords_file, "File with further common passwords to refuse, one per line");
+  visitor.field("wide_password_column", wide_password_column, "Set this after widening PostgreSQL's password column for Argon2id (docs/guides/accounts.md)");
   visitor.field("token_key_file", token_key_file,
-                "File with the key that signs the tokens of logins: a secret of 32 bytes or more, or a PEM private key (P-256 or RSA). Empty: there are no tokens, except where everything is one process",
+                "File with the key that signs login tokens: a secret of at least 32 bytes, or a PEM private key (P-256 or RSA). Empty: a single process generates one, and a separate service issues no tokens",
                 {.audience = runtime::kEveryday});
   visitor.field("token_lifetime", token_lifetime, "How long a token is valid", {.least = 1min, .most = 30 * 24h, .audience = runtime::kEveryday});
-  visitor.field("token_issuer", token_issuer, "Who issues the tokens, as they say themselves (iss)", {.never_empty = true});
+  visitor.field("token_issuer", token_issuer, "The issuer (iss) of the tokens", {.never_empty = true});
   visitor.field("administrators", administrators, "E-mail addresses of the users whose tokens may read and administer", {.audience = runtime::kEveryday});
-  visitor.field("entry_timeout", entry_timeout, "How long a login waits, at most, for the log entry that it leaves", {.least = 1ms, .most = 1min, .audience = runtime::kInternal});
+  visitor.field("entry_timeout", entry_timeout, "Longest time that a login waits for its log entry", {.least = 1ms, .most = 1min, .audience = runtime::kInternal});
 }
 
 runtime::Problems AuthenticationOptions::validate() const {

@@ -19,9 +19,9 @@ constexpr std::size_t kMaxAccountBytes = 256, kMaxAddressBytes = 64;
 }  // namespace
 
 void LockoutOptions::describe(runtime::OptionVisitor& visitor) {
-  visitor.field("free_failures", free_failures, "Failed logins of one account from one address before the next must wait; 0: none ever waits", {.least = 0, .most = 1'000});
+  visitor.field("free_failures", free_failures, "Failed logins of one account from one address before the next must wait; 0: no lockout", {.least = 0, .most = 1'000});
   visitor.field("first_delay", first_delay, "The first wait; each further failure doubles it", {.least = 1ms, .most = 1h});
-  visitor.field("max_delay", max_delay, "The longest wait; after as long without a failure all are forgotten", {.least = {first_delay, "first_delay"}, .most = 24h});
+  visitor.field("max_delay", max_delay, "The longest wait; after this long without a failure, the count is reset", {.least = {first_delay, "first_delay"}, .most = 24h});
   visitor.field("max_entries", max_entries, "Accounts and addresses that are remembered; beyond it the oldest is forgotten", {.least = 1'000, .most = 10'000'000, .audience = runtime::kInternal});
 }
 

@@ -100,13 +100,13 @@ runtime::BlockingPoolOptions pool_options(const PasswordHasherOptions& options) 
 }  // namespace
 
 void PasswordHasherOptions::describe(runtime::OptionVisitor& visitor) {
-  visitor.field("algorithm", algorithm, "How new passwords are hashed; hashes of both kinds are checked. argon2id needs a wider column in PostgreSQL (docs/accounts.md)", {.never_empty = true, .one_of = "bcrypt, argon2id"});
+  visitor.field("algorithm", algorithm, "How new passwords are hashed; hashes of both kinds are checked. argon2id needs a wider column in PostgreSQL (docs/guides/accounts.md)", {.never_empty = true, .one_of = "bcrypt, argon2id"});
   visitor.field("cost", cost, "Cost of bcrypt for new passwords; each step doubles the time of a login, and of every guess", {.least = kMinBcryptCost, .most = kMaxBcryptCost});
   visitor.field("argon2_memory_kib", argon2_memory_kib, "Memory of one Argon2id hash", {.least = kMinArgon2Kib, .most = kMaxArgon2Kib});
-  visitor.field("argon2_iterations", argon2_iterations, "How often Argon2id goes over that memory", {.least = 1, .most = kMaxArgon2Iterations});
+  visitor.field("argon2_iterations", argon2_iterations, "Passes of Argon2id over that memory", {.least = 1, .most = kMaxArgon2Iterations});
   visitor.field("argon2_lanes", argon2_lanes, "Lanes of Argon2id; they are computed one after the other", {.least = 1, .most = kMaxArgon2Lanes});
-  visitor.field("max_memory_kib", max_memory_kib, "Memory that all passwords which are hashed at once may take together", {.least = kMinArgon2Kib, .most = 1 << 30});
-  visitor.field("threads", threads, "Passwords that are checked at once; 0: one less than there are cores, at least one", {.least = 0, .most = 64});
+  visitor.field("max_memory_kib", max_memory_kib, "Total memory of concurrent password hashes", {.least = kMinArgon2Kib, .most = 1 << 30});
+  visitor.field("threads", threads, "Concurrent password checks; 0: the number of cores minus one, and at least one", {.least = 0, .most = 64});
   visitor.field("queue_limit", queue_limit, "Logins that may wait to be checked; one more is refused with 429", {.least = 1, .most = 100'000});
 }
 

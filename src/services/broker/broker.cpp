@@ -32,7 +32,7 @@ bool went_by(const Reply& reply, std::string_view name) {
   return way.starts_with(name) && (way.size() == name.size() || way[name.size()] == ';');
 }
 
-/// The answer in the contract's words. Source: docs/contract.md
+/// The answer in the contract's words. Source: docs/reference/contract.md
 void word(Reply& reply, std::string_view action, Ack ack, const std::string& mail_to) {
   const bool queued = ack == Ack::accepted && went_by(reply, "amqp");
   if (action == actions::kLog) {

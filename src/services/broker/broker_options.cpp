@@ -30,12 +30,12 @@ void check_names(Problems& problems, const char* path, const std::vector<std::st
 
 void RouteOptions::describe(runtime::OptionVisitor& v) {
   if (kind != Kind::authentication) {
-    v.field("ack", ack, "When a request is answered that does not say it: once it is accepted into the queue, or once it is stored", {.never_empty = true, .one_of = "accepted, stored"});
-    v.field("accepted_order", accepted_order, "Transports that are tried in turn to have a request accepted", {.never_empty = true});
+    v.field("ack", ack, "Default acknowledgement: respond once the request is accepted into the queue, or once it is stored", {.never_empty = true, .one_of = "accepted, stored"});
+    v.field("accepted_order", accepted_order, "Transports to try, in order, for ack: accepted", {.never_empty = true});
   }
-  v.field("stored_order", stored_order, "Transports that are tried in turn to have a request stored", {.never_empty = true});
-  v.field("forbidden", forbidden, "Transports that are not used, even where a request asks for them");
-  if (kind == Kind::effect) v.field("idempotent", idempotent, "Carrying it out twice does no harm, so it may be tried again after a failure half-way");
+  v.field("stored_order", stored_order, "Transports to try, in order, for ack: stored", {.never_empty = true});
+  v.field("forbidden", forbidden, "Transports that the broker does not use, even if a request asks for them; the listener still may");
+  if (kind == Kind::effect) v.field("idempotent", idempotent, "Handling a request twice is harmless, so it may be retried after an unknown outcome");
 }
 
 Problems RouteOptions::validate() const {
@@ -53,16 +53,16 @@ Problems RouteOptions::validate() const {
 }
 
 void BrokerOptions::describe(runtime::OptionVisitor& v) {
-  v.field("attempt_timeout", attempt_timeout, "Time for one transport while another is left to try; 0: all the time that the caller has left", {.least = 0});
-  v.field("max_payload_bytes", max_payload_bytes, "Largest payload, as JSON, whichever way it comes; every service must take as much", {.least = 1024, .most = 1 << 28});
-  v.group("auth", "How authentication requests go", auth);
-  v.group("log", "How log entries go", log);
-  v.group("mail", "How mails go", mail);
-  v.group("custom", "How actions of your own go, where [actions.NAME] says nothing else", custom);
+  v.field("attempt_timeout", attempt_timeout, "Time for one transport while another remains to be tried; 0: all of the caller's remaining time", {.least = 0});
+  v.field("max_payload_bytes", max_payload_bytes, "Largest payload, as JSON, on any transport; every service must accept this much", {.least = 1024, .most = 1 << 28});
+  v.group("auth", "Routing of logins", auth);
+  v.group("log", "Routing of log entries", log);
+  v.group("mail", "Routing of mails", mail);
+  v.group("custom", "Routing of custom actions, unless [actions.NAME] overrides it", custom);
   v.group("rate_limit", "Limits on requests per second", rate_limit);
   v.group("concurrency", "Limit on requests that run at once, for each action", concurrency);
-  v.group("retry", "Trying again after failures that may pass", retry);
-  v.group("circuit", "Setting a failing transport aside", circuit);
+  v.group("retry", "Retries after transient failures", retry);
+  v.group("circuit", "Circuit breaker for failing transports", circuit);
 }
 
 Problems BrokerOptions::validate() const {

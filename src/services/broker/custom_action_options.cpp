@@ -135,16 +135,15 @@ void HookHmacOptions::describe(runtime::OptionVisitor& v) {
 }
 
 void CustomActionOptions::describe(runtime::OptionVisitor& v) {
-  v.field("url", url, "Its service: http://host:port/path, grpc://host:port, rpc://host:port or gorpc://host:port, one of each transport; over TLS https://, grpcs://, rpcs:// or gorpcs://; or "
-          "amqp:action.NAME for a consumer of your own", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("to", to, "Its destinations, in place of url: every one of them gets each message, with attempts and dead letters of its own. An entry is an address or { name, url, … } (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("from", from, "Sources of its messages, beside those who call the broker, e.g. nats://host:4222/orders. Entries as in to (docs/endpoints.md)", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("when", when, "Which messages are delivered, as an SQL expression: payload ->> '$.total' > 100; the others are answered, and counted as filtered (docs/endpoints.md)");
-  v.field("shape", shape, "What is delivered of a message, as an SQL expression: json_object('id', payload -> '$.order.id')");
+  v.field("url", url, "Its service: http://host:port/path, grpc://host:port, rpc://host:port or gorpc://host:port, at most one per transport; https://, grpcs://, rpcs:// or gorpcs:// for TLS; or amqp:action.NAME for your own consumer", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("to", to, "Its destinations, instead of url. Each gets every message, and has its own retries and dead letters. An entry is an address or { name, url, … } (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("from", from, "Its sources, in addition to callers of the broker, e.g. nats://host:4222/orders. Entries are as in to (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
+  v.field("when", when, "SQL expression that selects the messages to deliver: payload ->> '$.total' > 100. The others succeed, and count as filtered (docs/guides/flows.md)");
+  v.field("shape", shape, "SQL expression whose value is delivered instead of the message: json_object('id', payload -> '$.order.id')");
   v.field("protected", is_protected, "Only callers with the token of a login, or the administrator's, may use it. If omitted for an action with a signed hook, this applies to callers on other machines",
           {.audience = runtime::kEveryday, .unset = guards_signed_hook()});
   describe_journal(v);
-  v.group("retry", "When its messages are tried again from the queue", retry);
+  v.group("retry", "Retries of its queued messages", retry);
   route.describe(v);
   describe_webhooks(v);
 }
@@ -158,10 +157,10 @@ void CustomActionOptions::describe_journal(runtime::OptionVisitor& v) {
 }
 
 void CustomActionOptions::describe_webhooks(runtime::OptionVisitor& v) {
-  v.field("secret_file", secret_file, "File with the secret that signs what goes to https:// and http:// of `to`, as Standard Webhooks have it: whsec_ and base64; two lines while it is changed");
-  v.field("public_only", public_only, "Refuse https:// and http:// of `to` that lead to private networks, this machine or its link: for addresses that strangers may set");
-  v.field("hook", hook, "Whose webhooks POST /hooks/<action> takes, by whose signature; open: anybody's. Empty: there is no such path", {.one_of = "github, stripe, slack, standard, hmac, open"});
-  v.field("hook_secret_file", hook_secret_file, "File with the secret that they are signed with; two lines while it is changed");
+  v.field("secret_file", secret_file, "File with the Standard Webhooks secret that signs requests to the webhooks in `to`: whsec_ and base64; two lines during a rotation");
+  v.field("public_only", public_only, "Refuse webhooks in `to` that lead to private, loopback or link-local addresses; for addresses that untrusted users may set");
+  v.field("hook", hook, "Signature scheme of the webhooks that POST /hooks/<action> accepts; open: any sender. Empty: the path does not exist", {.one_of = "github, stripe, slack, standard, hmac, open"});
+  v.field("hook_secret_file", hook_secret_file, "File with the secret that incoming webhooks are signed with; two lines during a rotation");
   v.field("hook_max_body_bytes", hook_max_body_bytes, "Largest body of a webhook; 0: http.max_body_bytes and broker.max_payload_bytes apply",
           {.least = 1024, .most = 64 << 20, .or_zero = true});
   v.group("hook_hmac", "How a sender with hook = hmac signs the body", hook_hmac);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the broker promises by itself (docs/promises.md), against services in memory.
+// What the broker promises by itself (docs/reference/guarantees.md), against services in memory.
 #include <boost/asio/bind_cancellation_slot.hpp>
 
 #include <list>

@@ -62,7 +62,7 @@ void set_broker_url(StaticFile& page, const std::string& broker_url) {
 }  // namespace
 
 void FrontEndOptions::describe(runtime::OptionVisitor& visitor) {
-  visitor.field("broker_url", broker_url, "Where browsers find the broker, e.g. https://broker.example.com; empty: where the page came from", {.also_env = "BROKER_URL", .audience = runtime::kEveryday});
+  visitor.field("broker_url", broker_url, "The broker's address for browsers, e.g. https://broker.example.com; empty: the page's own origin", {.also_env = "BROKER_URL", .audience = runtime::kEveryday});
 }
 
 runtime::Problems FrontEndOptions::validate() const {

@@ -12,12 +12,12 @@ using core::Via;
 using runtime::JsonObject;
 
 void LabOptions::describe(runtime::OptionVisitor& v) {
-  v.field("enabled", enabled, "Administrators may race the transports with real messages (POST /lab/runs)");
-  v.field("max_rate", max_rate, "Most requests a second that a race may send over each transport", {.least = 1, .most = 1'000'000});
-  v.field("max_seconds", max_seconds, "Longest race, in seconds", {.least = 1, .most = 3'600});
-  v.field("max_in_flight", max_in_flight, "Most requests that a race may have under way over each transport", {.least = 1, .most = 100'000});
-  v.field("max_payload_bytes", max_payload_bytes, "Longest text of a race's messages, each of which is stored", {.least = 1, .most = 1 << 28});
-  v.field("patience", patience, "How long a race waits in the end until all that was accepted is stored", {.least = 0, .most = std::chrono::minutes(10)});
+  v.field("enabled", enabled, "Administrators may compare the transports with real messages (POST /lab/runs)");
+  v.field("max_rate", max_rate, "Maximum requests per second of a run, per transport", {.least = 1, .most = 1'000'000});
+  v.field("max_seconds", max_seconds, "Longest run, in seconds", {.least = 1, .most = 3'600});
+  v.field("max_in_flight", max_in_flight, "Maximum requests in flight of a run, per transport", {.least = 1, .most = 100'000});
+  v.field("max_payload_bytes", max_payload_bytes, "Largest text of a run's messages, each of which is stored", {.least = 1, .most = 1 << 28});
+  v.field("patience", patience, "How long a run waits at its end for accepted messages to be stored", {.least = 0, .most = std::chrono::minutes(10)});
 }
 
 namespace {

@@ -6,13 +6,13 @@ namespace flexi::services::mail {
 using namespace std::chrono_literals;
 
 void MailOptions::describe(runtime::OptionVisitor& v) {
-  v.field("delivery", delivery, "mailbox keeps mails to be looked at, smtp sends them; auto sends them where smtp.host (MAIL_HOST) is set", {.never_empty = true, .one_of = "auto, mailbox, smtp", .audience = runtime::kEveryday});
-  v.field("claim_grace", claim_grace, "When a process dies while it sends a mail, another may send it after 30 s (smtp.timeout where that is less) and this time", {.least = 100ms, .most = 1h});
-  v.field("from_address", from_address, "Sender of mails that name none; empty: noreply@ and the domain below", {.also_env = "FROM_ADDRESS", .audience = runtime::kEveryday});
+  v.field("delivery", delivery, "mailbox catches mails, smtp sends them; auto sends them if smtp.host (MAIL_HOST) is set", {.never_empty = true, .one_of = "auto, mailbox, smtp", .audience = runtime::kEveryday});
+  v.field("claim_grace", claim_grace, "If a process dies while sending a mail, another may send it after this time plus 30 s (or smtp.timeout, if shorter)", {.least = 100ms, .most = 1h});
+  v.field("from_address", from_address, "Default sender; empty: noreply@ and mail.domain", {.also_env = "FROM_ADDRESS", .audience = runtime::kEveryday});
   v.field("from_name", from_name, "Display name of that sender", {.also_env = "FROM_NAME", .audience = runtime::kEveryday});
-  v.field("domain", domain, "Domain that stands in the mails' Message-ID", {.also_env = "MAIL_DOMAIN", .never_empty = true, .audience = runtime::kEveryday});
+  v.field("domain", domain, "Domain in the mails' Message-ID", {.also_env = "MAIL_DOMAIN", .never_empty = true, .audience = runtime::kEveryday});
   v.field("templates_dir", templates_dir, "Folder with your mail templates, NAME.html and NAME.txt each, read at the start; empty: the built-in template", {.audience = runtime::kEveryday});
-  v.field("entry_timeout", entry_timeout, "How long a mail waits, at most, for the log entry that it leaves", {.least = 0, .most = 1min, .audience = runtime::kInternal});
+  v.field("entry_timeout", entry_timeout, "Longest time that a mail waits for its log entry", {.least = 0, .most = 1min, .audience = runtime::kInternal});
   v.field("render_threads", render_threads, "Long mails that are rendered at once", {.least = 1, .most = 64});
   v.field("render_queue", render_queue, "Long mails that may wait to be rendered; one more is refused with 429", {.least = 1, .most = 10'000});
 }

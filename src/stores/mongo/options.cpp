@@ -17,22 +17,22 @@ bool is_name(const std::string& name, std::size_t longest) {
 }  // namespace
 
 void MongoOptions::describe(runtime::OptionVisitor& v) {
-  v.field("uri", uri, "MongoDB 4.2 or later: mongodb://user:password@host:port, with replica sets and TLS as MongoDB's URIs say them; empty: log entries stay in the data folder",
+  v.field("uri", uri, "MongoDB 4.2 or later: mongodb://user:password@host:port, with the usual options for replica sets and TLS; empty: log entries are stored in the data folder",
           {.secret = true, .also_env = "MONGO_URI", .audience = runtime::kEveryday});
-  v.field("database", database, "Database of the log entries; the one in the URI is where the password is checked", {.never_empty = true});
-  v.field("collection", collection, "Collection of the log entries; NAME_ledger and NAME_repeats stand beside it", {.never_empty = true});
-  v.field("write_connections", write_connections, "Bulk inserts under way at once, each with a thread and a connection", {.least = 1, .most = 100});
-  v.field("read_connections", read_connections, "Reads under way at once, each with a thread and a connection", {.least = 1, .most = 100});
-  v.field("batch_entries", batch_entries, "Most log entries of one bulk insert", {.least = 1, .most = 10'000});
+  v.field("database", database, "Database of the log entries; the one in the URI is used for authentication", {.never_empty = true});
+  v.field("collection", collection, "Collection of the log entries; NAME_ledger and NAME_repeats are created beside it", {.never_empty = true});
+  v.field("write_connections", write_connections, "Concurrent bulk inserts, each with a thread and a connection", {.least = 1, .most = 100});
+  v.field("read_connections", read_connections, "Concurrent reads, each with a thread and a connection", {.least = 1, .most = 100});
+  v.field("batch_entries", batch_entries, "Maximum log entries per bulk insert", {.least = 1, .most = 10'000});
   v.field("queue_limit", queue_limit, "Log entries that may wait for a bulk insert; one more is refused with 429", {.least = 1, .most = 10'000'000});
-  v.field("queue_bytes", queue_bytes, "Memory for them and for those under way; beyond it log entries are refused with 429", {.least = 1 << 20, .most = std::int64_t{1} << 40});
+  v.field("queue_bytes", queue_bytes, "Memory for waiting and in-flight log entries; beyond it they are refused with 429", {.least = 1 << 20, .most = std::int64_t{1} << 40});
   v.field("read_queue_limit", read_queue_limit, "Reads that may wait; one more is refused with 429", {.least = 1, .most = 1'000'000});
-  v.field("connect_timeout", connect_timeout, "Time to connect to one address, and for MongoDB to say that it is there", {.least = 10ms, .most = 1min});
-  v.field("select_timeout", select_timeout, "How long a server that takes writes is looked for, as while a replica set elects one", {.least = 10ms, .most = 1min});
-  v.field("socket_timeout", socket_timeout, "Time for an answer, also to a search; then the connection is given up", {.least = 100ms, .most = 2min});
-  v.field("check_interval", check_interval, "How often MongoDB is asked whether it is there", {.least = 10ms, .most = 1min});
+  v.field("connect_timeout", connect_timeout, "Time to connect to one address, including MongoDB's handshake", {.least = 10ms, .most = 1min});
+  v.field("select_timeout", select_timeout, "Time to find a writable server, for example during an election", {.least = 10ms, .most = 1min});
+  v.field("socket_timeout", socket_timeout, "Time for a reply, including to a search, before the connection is closed", {.least = 100ms, .most = 2min});
+  v.field("check_interval", check_interval, "Interval between health checks of MongoDB", {.least = 10ms, .most = 1min});
   v.field("retention", retention, "Log entries older than this are removed, whoever wrote them, e.g. 90d; 0 keeps them", {.least_bare = runtime::kRemovesByAge, .least = 0, .audience = runtime::kEveryday});
-  v.field("text_index", text_index, "Make a text index for searches where the server can; without it inserts are faster and searches slower");
+  v.field("text_index", text_index, "Create a text index if the server supports it; without it, inserts are faster and searches slower");
 }
 
 std::string MongoOptions::where() const { return hosts_of(uri) + "/" + database; }

@@ -359,7 +359,7 @@ core::awaitable<core::Result<void>> SqliteLogStore::catch_up(core::CallContext c
 
 void LogStoreOptions::describe(runtime::OptionVisitor& visitor) {
   visitor.field("retention_age", retention_age, "Log entries older than this are removed, e.g. 90d; 0 keeps them", {.least_bare = runtime::kRemovesByAge, .least = 0, .audience = runtime::kEveryday});
-  visitor.field("retention_max_bytes", retention_max_bytes, "The oldest log entries are removed when all together take more, texts and indexes, e.g. 2GiB; 0 keeps them",
+  visitor.field("retention_max_bytes", retention_max_bytes, "The oldest log entries are removed when their total size, including indexes, exceeds this, e.g. 2GiB; 0 keeps them",
                 {.least_bare = runtime::kRemovesBySize, .least = 0, .audience = runtime::kEveryday});
 }
 

@@ -74,7 +74,7 @@ Result<std::int64_t> count_all(Connection& connection) {
 }  // namespace
 
 void PublishedStoreOptions::describe(runtime::OptionVisitor& v) {
-  v.field("max_messages", max_messages, "Messages that are followed on their way through RabbitMQ; receipts and the ledger don't see those beyond it while they wait there",
+  v.field("max_messages", max_messages, "Messages that are tracked while they are in RabbitMQ; further ones are missing from receipts and the ledger until they are stored",
           {.least = 0, .most = 1'000'000'000});
 }
 

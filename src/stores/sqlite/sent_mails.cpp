@@ -242,7 +242,7 @@ Result<core::SentMailPage> read_page(Connection& connection, Position after, uns
 }  // namespace
 
 void SentMailsOptions::describe(runtime::OptionVisitor& v) {
-  v.field("remember", remember, "How long the id of a mail that was sent by SMTP is remembered, so that the same message again does not send it twice; 0: for ever",
+  v.field("remember", remember, "How long the id of a sent mail is remembered, so that a repeated message is not sent twice; 0: forever",
           {.least_bare = runtime::kForgetsByAge, .least = std::chrono::hours(1), .or_zero = true});
 }
 

@@ -39,7 +39,7 @@ struct Status {
   bool ok() const { return code == Code::ok; }
 };
 
-/// This transport's column of docs/errors.md.
+/// This transport's column of docs/reference/errors.md.
 Code code_of(core::ErrorKind kind);
 /// The kind that tells a caller the same. Codes that no kind stands for: unknown, aborted, data_loss → internal;
 /// failed_precondition → conflict; out_of_range → invalid_argument.

@@ -42,7 +42,7 @@ std::string http_date();
 std::optional<std::time_t> read_http_date(std::string_view text);
 std::string_view reason_phrase(int status);
 
-/// This transport's column of docs/errors.md.
+/// This transport's column of docs/reference/errors.md.
 int status_of(core::ErrorKind kind);
 /// The kind that a status means where the peer is not one of ours.
 core::ErrorKind kind_of_status(int status);

@@ -49,7 +49,7 @@ Result<void> check_calls_address(std::string_view url) {
 }
 
 void NatsServerOptions::describe(runtime::OptionVisitor& v) {
-  v.field("listen", listen, "Subject that calls are taken from, e.g. nats://host:4222/flexi.logger; processes with the same one share its calls; empty: none",
+  v.field("listen", listen, "Subject to receive calls on, e.g. nats://host:4222/flexi.logger; processes with the same subject share its calls; empty: none",
           {.audience = runtime::kEveryday});
   v.field("max_payload_bytes", max_payload_bytes, "Largest payload; a larger one is refused", {.least = 1, .most = 1 << 28});
   v.field("max_calls", max_calls, "Calls that may run at once, per core; one more is refused with 429", {.least = 1, .most = 1'000'000});
@@ -64,7 +64,7 @@ runtime::Problems NatsServerOptions::validate() const {
 }
 
 void NatsClientOptions::describe(runtime::OptionVisitor& v) {
-  v.field("max_calls", max_calls, "Calls under way to one service; one more is refused with 429", {.least = 1, .most = 1'000'000});
+  v.field("max_calls", max_calls, "Pending calls to one service; one more is refused with 429", {.least = 1, .most = 1'000'000});
 }
 
 }  // namespace flexi::transports::nats

@@ -53,7 +53,7 @@ struct NatsSettings {
   std::string& listen() { return nats.listen; }
   const std::string& listen() const { return nats.listen; }
   void describe(runtime::OptionVisitor& v) {
-    v.group("nats", "Calls that come over NATS", nats);
+    v.group("nats", "Calls received over NATS", nats);
     v.group("nats_client", "Calls to other services over NATS", nats_client);
   }
   runtime::Problems validate() const { return check_ends("nats", nats, nats_client); }

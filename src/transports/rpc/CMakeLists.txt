@@ -37,7 +37,7 @@ flexi_fuzz(gob_fuzz SOURCES go/gob_fuzz.cpp LINKS flexi_transport_rpc flexi_rpc_
 flexi_fuzz(rpc_client_fuzz SOURCES rpc_client_fuzz.cpp LINKS flexi_transport_rpc flexi_rpc_schema)
 flexi_bench(rpc_bench SOURCES rpc_bench.cpp LINKS flexi_transport_rpc flexi_allocator)
 if(NOT FLEXI_FUZZ)
-  # docs/rpc.md shows it, rpc_test runs it.
+  # docs/reference/rpc.md shows it, rpc_test runs it.
   add_executable(rpc_example_client ${CMAKE_SOURCE_DIR}/examples/rpc-client/client.cpp)
   target_link_libraries(rpc_example_client PRIVATE flexi_flags flexi_rpc_schema)
   target_compile_definitions(rpc_test PRIVATE FLEXI_RPC_EXAMPLE="$<TARGET_FILE:rpc_example_client>")

@@ -8,16 +8,16 @@ namespace flexi::transports::ws {
 using namespace std::chrono_literals;
 
 void WsServerOptions::describe(runtime::OptionVisitor& v) {
-  v.field("listen", listen, "Address and port that WebSockets are served on; port 0 picks a free one, empty serves none", {.audience = runtime::kEveryday});
+  v.field("listen", listen, "Address and port for WebSocket; port 0 picks a free one, and empty turns WebSocket off", {.audience = runtime::kEveryday});
   v.field("max_payload_bytes", max_payload_bytes, "Largest payload; a larger one is refused", {.least = 1, .most = 1 << 28});
   v.field("max_connections", max_connections, "Connections that may be open at once; one more is refused", {.least = 1, .most = 1'000'000});
-  v.field("max_connection_calls", max_connection_calls, "Calls of one connection that may run at once; beyond it nothing more is read from it",
+  v.field("max_connection_calls", max_connection_calls, "Concurrent calls per connection; beyond it reading pauses",
           {.least = 1, .most = 10'000});
-  v.field("max_unsent_bytes", max_unsent_bytes, "Answers that a client has not taken yet; beyond it nothing more is read from it",
+  v.field("max_unsent_bytes", max_unsent_bytes, "Size of the responses that a client has not read yet; beyond it reading pauses",
           {.least = 64 * 1024, .most = 1 << 30});
-  v.field("handshake_timeout", handshake_timeout, "Time for a new connection to ask for a WebSocket", {.least = 20ms, .most = 24h});
-  v.field("idle_timeout", idle_timeout, "A client that does not answer a ping for this time is gone", {.least = 1s, .most = 24h});
-  v.field("write_timeout", write_timeout, "Time for a client to take an answer", {.least = 20ms, .most = 24h});
+  v.field("handshake_timeout", handshake_timeout, "Time for the WebSocket handshake", {.least = 20ms, .most = 24h});
+  v.field("idle_timeout", idle_timeout, "A client that does not answer a ping for this time is disconnected", {.least = 1s, .most = 24h});
+  v.field("write_timeout", write_timeout, "Time for a client to read a response", {.least = 20ms, .most = 24h});
   v.field("default_timeout", default_timeout, "Time-out of a call that has no timeout_ms", {.least = 1ms, .most = 24h});
   v.field("max_timeout", max_timeout, "Longest time-out that timeout_ms may ask for", {.least = 1ms, .most = 24h});
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What every transport promises (docs/adding-a-transport.md).
+// What every transport promises (docs/internals/adding-a-transport.md).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <poll.h>

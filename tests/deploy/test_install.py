@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`make install` and the relocatable archive give a program that needs no file of the checkout."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+import httpx
+import pytest
+from deb_package import BINARY, ROOT
+
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")}
+FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grpc", "rpc")]
+
+
+def run(*command, cwd=None, **variables):
+    done = subprocess.run(command, capture_output=True, text=True, cwd=cwd, env=ENVIRONMENT | variables, timeout=600)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def files_in(folder):
+    return {str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()}
+
+
+def check_first_request(command, cwd):
+    with subprocess.Popen([*command, *FREE_PORTS], stdout=subprocess.PIPE, text=True, cwd=cwd, env=ENVIRONMENT) as server:
+        try:
+            url = next(line for line in server.stdout if " is ready at " in line).split(" is ready at ")[1].split()[0]
+            with httpx.Client(base_url=url, trust_env=False, timeout=30) as client:
+                assert client.post("/handle", json={"action": "log", "ack": "stored", "log": {"name": "event", "data": "hello"}}).status_code == 202
+                assert "<title>FlexiConnect</title>" in client.get("/").text
+            assert pathlib.Path(f"/proc/{server.pid}/comm").read_text() == "flexiconnect\n"
+        finally:
+            server.terminate()
+    assert server.returncode == 0
+
+
+def test_install_and_uninstall(tmp_path):
+    prefix = tmp_path / "stage/opt/my tools"
+    (prefix / "bin").mkdir(parents=True)
+    (prefix / "bin/other").touch()
+    for _ in range(2):  # the second replaces the first
+        run(ROOT / "tools/install", BINARY.parent, "/opt/my tools", DESTDIR=str(tmp_path / "stage"))
+    assert files_in(prefix) >= {
+        "share/man/man1/flexiconnect.1.gz",
+        "share/bash-completion/completions/flexiconnect",
+        "share/doc/flexiconnect/docs/guides/copy.md",
+        "share/flexiconnect/schemas/openapi.yaml",
+    }
+    check_first_request([prefix / "bin/flexiconnect"], tmp_path)
+    run(ROOT / "tools/install", "--remove", "/opt/my tools", DESTDIR=str(tmp_path / "stage"))
+    assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
+
+
+def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
+    if os.geteuid() != 0:
+        pytest.skip("chroot needs root")
+    root = tmp_path / "root"
+    for folder in ("bin", "opt", "tmp"):
+        (root / folder).mkdir(parents=True)
+    for name in ("sh", "readlink"):
+        shutil.copy("/bin/busybox", root / "bin" / name)
+    run(ROOT / "tools/archive", BINARY.parent, tmp_path)
+    [archive] = tmp_path.glob("flexiconnect-*.tar.gz")
+    run("tar", "-xzf", archive, "--strip-components=1", "-C", root / "opt")
+    (root / "bin/flexiconnect").symlink_to("/opt/bin/flexiconnect")
+    assert files_in(root / "opt") >= {"lib/librdkafka.so.1", "lib/libpq.so.5", "lib/libmosquitto.so.1", "share/doc/flexiconnect/licences/librdkafka1"}
+
+    program = ["chroot", root, "/bin/flexiconnect"]
+    check_first_request(program, tmp_path)
+    (root / "people.csv").write_bytes("id,name\n1,Müller €\n".encode("cp1252"))
+    run(*program, "copy", "people.csv?charset=windows-1252", "people.jsonl")
+    assert json.loads((root / "people.jsonl").read_text()) == {"id": "1", "name": "Müller €"}
+    (root / "flexiconnect.toml").write_text('[actions.a]\nto = ["kafka://127.0.0.1:1/a", "mqtt://127.0.0.1:1/a", "postgres://127.0.0.1:1/a/b"]\n')
+    run(*program, "check-config")
