@@ -125,7 +125,8 @@ class Mqtt(System):
         # What the server took before this comes before it.
         mark = f"mark/{uuid.uuid4()}"
         self.reader.publish(mark, qos=1)
-        eventually(lambda: self.came.pop(mark, None), "the test's client has all", interval=0.005)
+        eventually(lambda: self.came.get(mark), "the test's client has all", interval=0.005)
+        del self.came[mark]
         return list(self.came[name])
 
     @staticmethod

@@ -445,7 +445,7 @@ class Server(Supervised):
 
     def close_connections(self, reason="test"):
         """As an operator does."""
-        self.eval(f'[rabbit_networking:close_connection(Connection, "{reason}") || Connection <- rabbit_networking:connections()]')
+        self.eval(f'[catch rabbit_networking:close_connection(Connection, "{reason}") || Connection <- rabbit_networking:connections()]')
 
 
 def main():

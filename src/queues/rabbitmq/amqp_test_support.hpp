@@ -294,7 +294,7 @@ class AmqpTest : public ::testing::Test {
   /// Every connection to this test's virtual host, as a cut would.
   void cut_connections() {
     // Another test's connection may end while it is asked.
-    server_->eval("[rabbit_networking:close_connection(P, \"cut\") || P <- rabbit_networking:connections(), (catch rabbit_reader:info(P, [vhost])) =:= "
+    server_->eval("[catch rabbit_networking:close_connection(P, \"cut\") || P <- rabbit_networking:connections(), (catch rabbit_reader:info(P, [vhost])) =:= "
                   "[{vhost, <<\"" + vhost_->name() + "\">>}]]");
   }
 
