@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# FlexiConnect on Docker Swarm: `make swarm-deploy`, which also makes the secrets. docs/deployment/swarm.md says what it promises, and how to change it.
+# FlexiConnect on Docker Swarm: `make swarm-deploy`, which also makes the secrets. docs/deployment/swarm.md is its manual.
 #
 #   IMAGES, TAG              where the images are, and which: ${IMAGES}/broker-service:${TAG}
 #   PUBLISH_MODE             ingress: the proxy's ports on every node, by the routing mesh; host: on the nodes that run the proxy

@@ -53,8 +53,9 @@ class Part:
         lines = queue.Queue()
 
         def read(stdout=self.process.stdout):
-            for line in stdout:
-                lines.put(line.decode())
+            with stdout:
+                for line in stdout:
+                    lines.put(line.decode())
             lines.put("")
 
         threading.Thread(target=read, daemon=True).start()

@@ -58,7 +58,11 @@ def start(make_system, vhost, make_gate, acks):  # noqa: F811
         # The same delays for both: they are part of the queues' names.
         own = {f"{one}_settings": {"FLEXI_AMQP_RETRY_DELAY": "2s"} | settings for one in ("amqp", "listener")}
         own[part]["FLEXI_AMQP_URL"] = vhost.url_through(gate)
-        return make_system(amqp_url=vhost.url, **own)
+        system = make_system(amqp_url=vhost.url, **own)
+        for process in (system.broker, *system.listeners):
+            with process.client() as client:
+                eventually(lambda client=client: client.get("/readyz").status_code == 200, "its queues are declared")
+        return system
 
     return made
 
