@@ -51,16 +51,17 @@ def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
     refusing.close()
 
 
-def test_a_dead_letter_and_a_backlog_raise_alerts_in_any_deployment(make_instance, told):
+def test_a_dead_letter_and_an_outage_raise_alerts_in_any_deployment(make_instance, told):
     refusing = Service()
     refusing.always = (400, b'{"message":"no such customer"}', {})
-    actions = {"FLEXI_ACTIONS_DO_URL": refusing.url, "FLEXI_ACTIONS_WAIT_URL": f"http://127.0.0.1:{reserved_port()}/"}
+    down = f"http://127.0.0.1:{reserved_port()}"
+    actions = {"FLEXI_ACTIONS_DO_URL": refusing.url, "FLEXI_ACTIONS_WAIT_URL": down}
     instance = make_instance(settings=QUICK | actions | {"FLEXI_ALERTS_TO": told.url}).start()
     with instance.client() as client:
         for name in ("do", "wait"):
             assert client.post("/handle", json={"action": name, "ack": "accepted", "via": "amqp", name: 1}).status_code == 202
         eventually(lambda: any("no such customer" in text for text in texts(told)), "the dead letter is reported")
-        eventually(lambda: any(text.startswith("1 messages of wait") for text in texts(told)), "the backlog is reported")
+        eventually(lambda: f"{down} can't be reached" in texts(told), "the outage is reported")
     refusing.close()
 
 

@@ -17,6 +17,7 @@
 #include "runtime/net/address.hpp"
 #include "runtime/text/text_file.hpp"
 #include "runtime/text/url_login.hpp"
+#include "services/broker/destination_options.hpp"
 #include "transports/http/hooks.hpp"
 
 namespace flexi::apps {
@@ -266,10 +267,12 @@ runtime::Problems Settings::check_files() const {
     using transports::http::Secrets;
     if (!action.secret_file.empty())
       if (auto secrets = Secrets::open(action.secret_file, Secrets::Form::standard); !secrets) problems.push_back({"actions." + name + ".secret_file", secrets.error().message});
-    for (auto& entry : action.to)
-      for (auto& [key, file] : entry.settings)
-        if (key == "secret_file" && !file.empty())
-          if (auto secrets = Secrets::open(runtime::expand_home(file), Secrets::Form::standard); !secrets) problems.push_back({"actions." + name + ".to", "secret_file: " + secrets.error().message});
+    for (auto& entry : action.to) {
+      const auto options = services::broker::DestinationOptions::of(entry, action);
+      if (!options || options.value().secret_file.empty() || options.value().secret_file == action.secret_file) continue;
+      if (auto secrets = Secrets::open(runtime::expand_home(options.value().secret_file), Secrets::Form::standard); !secrets)
+        problems.push_back({"actions." + name + ".to", "secret_file: " + secrets.error().message});
+    }
     if (!action.hook_secret_file.empty())
       if (auto usable = transports::http::Hooks::check({name, action.hook, action.hook_secret_file}); !usable) problems.push_back({"actions." + name + ".hook_secret_file", usable.error().message});
   }
