@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <latch>
 #include <random>
 #include <string>
 #include <thread>
@@ -28,7 +29,7 @@ bson_t* model_of(mongoc_collection_t* logs) {
 }
 
 /// @return documents that the majority has
-long insert_until(mongoc_client_pool_t* pool, const char* database, std::chrono::steady_clock::time_point end, std::size_t batch) {
+long insert_until(mongoc_client_pool_t* pool, const char* database, std::latch& connected, std::chrono::seconds duration, std::size_t batch) {
   mongoc_client_t* client = mongoc_client_pool_pop(pool);
   mongoc_collection_t* logs = mongoc_client_get_collection(client, database, "logs");
   mongoc_write_concern_t* concern = mongoc_write_concern_new();
@@ -37,6 +38,8 @@ long insert_until(mongoc_client_pool_t* pool, const char* database, std::chrono:
   mongoc_collection_set_write_concern(logs, concern);
   const std::string data(100, 'x');
   bson_t* model = model_of(logs);
+  connected.arrive_and_wait();  // logging in takes longer than many inserts
+  const auto end = std::chrono::steady_clock::now() + duration;
   std::mt19937_64 random(std::random_device{}());
   long count = 0, sequence = 0;
   std::vector<bson_t*> documents(batch);
@@ -73,11 +76,13 @@ int main(int argc, char** argv) {
   mongoc_uri_t* uri = mongoc_uri_new(argv[1]);
   mongoc_client_pool_t* pool = uri ? mongoc_client_pool_new(uri) : nullptr;
   if (!pool) return std::fprintf(stderr, "no URI of MongoDB's: %s\n", argv[1]), 2;
-  const auto begin = std::chrono::steady_clock::now();
-  const auto end = begin + std::chrono::seconds(std::atoi(argv[4]));
+  const std::chrono::seconds duration(std::atoi(argv[4]));
+  std::latch connected(std::atoi(argv[3]) + 1);
   std::atomic<long> inserted{0};
   std::vector<std::thread> threads;
-  for (int i = 0; i < std::atoi(argv[3]); ++i) threads.emplace_back([&] { inserted += insert_until(pool, argv[2], end, static_cast<std::size_t>(std::atoi(argv[5]))); });
+  for (int i = 0; i < std::atoi(argv[3]); ++i) threads.emplace_back([&] { inserted += insert_until(pool, argv[2], connected, duration, static_cast<std::size_t>(std::atoi(argv[5]))); });
+  connected.arrive_and_wait();
+  const auto begin = std::chrono::steady_clock::now();
   for (auto& thread : threads) thread.join();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   std::printf("%f\n", static_cast<double>(inserted) / took.count());

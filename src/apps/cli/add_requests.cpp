@@ -68,12 +68,10 @@ void add_tail(Commands& commands) {
     command.add_option("--" + name, options.texts[name], "Only entries with this " + name + "; separate several with commas");
   }
   command.add_option("-n,--lines", options.lines, "Number of existing entries to show")->capture_default_str()->check(CLI::Range(0u, 500u));
-  command.add_option("--since", options.since,
-                     "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
+  command.add_option("--since", options.since, "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
   command.add_flag("--no-follow", no_follow, "Do not follow new entries");
   command
-      .add_option("--reconnect-for", reconnect_seconds,
-                  "Seconds to keep reconnecting to a lost server, after which missed entries are shown; 0: exit at once")
+      .add_option("--reconnect-for", reconnect_seconds, "Seconds to keep reconnecting to a lost server, after which missed entries are shown; 0: exit at once")
       ->capture_default_str()
       ->transform(counted_in(kSecond))
       ->check(CLI::Range(0L, 86400L * 365));

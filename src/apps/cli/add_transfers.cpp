@@ -8,7 +8,8 @@ namespace flexi::apps::cli {
 namespace {
 
 constexpr const char* kPlaces =
-    "A data folder, a PostgreSQL DSN, a MongoDB URI, or embedded, postgresql or mongodb from the settings (default: the configured stores). Other users can read a command line, so put passwords in DSN and MONGO_URI";
+    "A data folder, a PostgreSQL DSN, a MongoDB URI, or embedded, postgresql or mongodb from the settings (default: the configured "
+    "stores). Other users can read a command line, so put passwords in DSN and MONGO_URI";
 
 void add_backups(Commands& commands) {
   auto& file = commands.keep<std::string>();
@@ -20,11 +21,9 @@ void add_backups(Commands& commands) {
     commands.add_data_dir(command);
     return command;
   };
-  add("backup", "Back up the data folder to one file, even while it is in use",
-      [&file](const Settings& settings) { return backup_data(settings, file); });
+  add("backup", "Back up the data folder to one file, even while it is in use", [&file](const Settings& settings) { return backup_data(settings, file); });
   add("restore", "Create a data folder from a backup", [&file, &queued](const Settings& settings) { return restore_data(settings, file, queued); })
-      .add_option("--queued", queued,
-                  "What to do with queued messages, which may have been delivered since: keep them queued, or park them as dead letters")
+      .add_option("--queued", queued, "What to do with queued messages, which may have been delivered since: keep them queued, or park them as dead letters")
       ->check(CLI::IsMember({"keep", "park"}));
 }
 

@@ -32,9 +32,7 @@ std::map<std::string, std::string> values_of(Settings settings) {
 }
 
 /// NAME in a key `actions.NAME.…`.
-std::string action_of(const std::string& key) {
-  return key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size());
-}
+std::string action_of(const std::string& key) { return key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size()); }
 
 Difference difference_of(const Settings& before, const Settings& now) {
   Difference found;

@@ -11,8 +11,7 @@ void TlsOptions::describe(runtime::OptionVisitor& v) {
   v.field("ca_file", ca_file,
           "PEM file with the authorities that may sign the certificates of https://, grpcs://, rpcs:// and amqps:// servers; empty: the system's",
           {.audience = runtime::kEveryday});
-  v.field("verify", verify,
-          "Verify the certificates and host names of these servers; false is unsafe, and only for tests");
+  v.field("verify", verify, "Verify the certificates and host names of these servers; false is unsafe, and only for tests");
   v.field("client_ca_file", client_ca_file, "PEM file with authorities; every caller must present a certificate signed by one of them (mutual TLS)");
 }
 

@@ -7,7 +7,8 @@ namespace flexi::services::broker {
 
 void ActionRetryOptions::describe(runtime::OptionVisitor& v) {
   v.field("attempts", attempts, "Total attempts before a message becomes a dead letter; 0: the default for the kind of destination", {.least = 0, .most = 1000});
-  v.field("first", first, "Delay before the second attempt; each further one is longer. 0: the default for the kind of destination", {.least = 0, .most = std::chrono::hours(24)});
+  v.field("first", first, "Delay before the second attempt; each further one is longer. 0: the default for the kind of destination",
+          {.least = 0, .most = std::chrono::hours(24)});
   v.field("longest", longest, "Longest delay between attempts; 0: the default for the kind of destination", {.least = 0, .most = std::chrono::hours(24 * 7)});
 }
 

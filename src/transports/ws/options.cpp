@@ -11,8 +11,7 @@ void WsServerOptions::describe(runtime::OptionVisitor& v) {
   v.field("listen", listen, "Address and port for WebSocket; port 0 picks a free one, and empty turns WebSocket off", {.audience = runtime::kEveryday});
   v.field("max_payload_bytes", max_payload_bytes, "Largest payload; a larger one is refused", {.least = 1, .most = 1 << 28});
   v.field("max_connections", max_connections, "Connections that may be open at once; one more is refused", {.least = 1, .most = 1'000'000});
-  v.field("max_connection_calls", max_connection_calls, "Concurrent calls per connection; beyond it reading pauses",
-          {.least = 1, .most = 10'000});
+  v.field("max_connection_calls", max_connection_calls, "Concurrent calls per connection; beyond it reading pauses", {.least = 1, .most = 10'000});
   v.field("max_unsent_bytes", max_unsent_bytes, "Size of the responses that a client has not read yet; beyond it reading pauses",
           {.least = 64 * 1024, .most = 1 << 30});
   v.field("handshake_timeout", handshake_timeout, "Time for the WebSocket handshake", {.least = 20ms, .most = 24h});
