@@ -14,7 +14,7 @@ import time
 
 import pytest
 import webhook_receiver
-from conftest import envelope, eventually, run_cli
+from conftest import ON_SERVICES, envelope, eventually, run_cli
 
 OLD, NEW = (f"whsec_{base64.b64encode(key).decode()}" for key in (b"the old key of 32 bytes, as it is", b"the new one"))
 QUICK_RETRIES = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"}
@@ -82,6 +82,17 @@ def test_a_webhook_gets_the_message_itself_signed(make_instance, tmp_path):
     assert plain["headers"]["Content-Type"] == "application/json"
 
 
+def failure_of(instance, client, port):
+    """Why the destination at this port fails. With separate services, only the listener knows."""
+    if ON_SERVICES:
+        return " ".join(
+            json.loads(line)["message"]
+            for line in instance.log().splitlines()
+            if f":{port}/" in line and '"message not handled"' in line and line.startswith('{"time"')
+        )
+    return next(row for row in client.get("/backlogs").json()["data"] if f":{port}/" in row["label"]).get("because", "")
+
+
 def test_while_a_secret_is_changed_both_sign(make_instance, tmp_path):
     """Without a restart: the file is read again."""
     old, new = tmp_path / "old.jsonl", tmp_path / "new.jsonl"
@@ -91,7 +102,7 @@ def test_while_a_secret_is_changed_both_sign(make_instance, tmp_path):
         with instance.client() as client:
             envelope(client.post("/handle", json={"action": "orders", "orders": 1}), 202)
             eventually(lambda: received(old), "the old secret signs")
-            eventually(lambda: "the service answered 401" in instance.log(), "who knows the new one alone does not believe it")
+            eventually(lambda: "401" in failure_of(instance, client, two), "who knows the new one alone does not believe it")
             secret(tmp_path, OLD, NEW)
             eventually(lambda: client.post("/handle", json={"action": "orders", "orders": 2}).status_code == 202 and received(new), "now both do")
             eventually(lambda: len(received(old)) > 1, "and the old one still does")
