@@ -9,6 +9,8 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("FLEXI_BINARY", ROOT / "build/quick/flexiconnect")).resolve()
+# An unknown FLEXI_ variable, such as the tests' own, is an error to the program.
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")}
 
 
 class Package:

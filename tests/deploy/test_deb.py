@@ -2,19 +2,14 @@
 """The Debian package: what it holds and needs, and what a machine with systemd makes of it."""
 
 import gzip
-import os
 import pathlib
 import re
 import stat
 import subprocess
 
-from deb_package import BINARY, ROOT, package  # noqa: F401  a fixture
+from deb_package import BINARY, ENVIRONMENT, ROOT, package  # noqa: F401  a fixture
 
 UNITS = "/usr/lib/systemd/system/"
-
-
-# An unknown FLEXI_ variable, such as the tests' own, is an error to the program.
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")}
 
 
 def output(*words):

@@ -9,9 +9,8 @@ import subprocess
 
 import httpx
 import pytest
-from deb_package import BINARY, ROOT
+from deb_package import BINARY, ENVIRONMENT, ROOT
 
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FLEXI_")}
 FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grpc", "rpc")]
 
 

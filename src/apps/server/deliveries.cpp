@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "apps/flows/webhook_client.hpp"
+#include "core/hops.hpp"
 #include "runtime/policies/fallback.hpp"
 
 namespace flexi::apps {
@@ -19,7 +20,9 @@ namespace {
 /// receiver may already have seen. Hops are the only mark that passes through the spool, RabbitMQ and its dead letters.
 constexpr std::string_view kFlowHop = "flow";
 
-bool has_flow_hop(const core::CallContext& context) { return (" " + context.hops).find(" " + std::string(kFlowHop) + "@") != std::string::npos; }
+bool has_flow_hop(const core::CallContext& context) {
+  return std::ranges::any_of(core::read_hops(context.hops), [](const core::Hop& hop) { return hop.at == kFlowHop; });
+}
 
 }  // namespace
 

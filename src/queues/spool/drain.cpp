@@ -65,7 +65,7 @@ Drain::Drain(asio::any_io_executor executor, Store& store, const SpoolOptions& o
              runtime::Metrics& metrics, std::function<core::Timestamp()> now)
     : store_(store), options_(options), publisher_(publisher), log_(log), now_(std::move(now)), scope_(std::move(executor), "spool drain", log),
       drained_(metrics.counter("flexi_spool_drained_total", "Messages of the spool that the queue has confirmed")),
-      dead_lettered_(metrics.counter("flexi_spool_dead_lettered_total", "Messages of the spool that the queue refused for good")) {}
+      dead_lettered_(metrics.counter("flexi_spool_dead_lettered_total", "Messages of the spool that the queue refused permanently")) {}
 
 void Drain::wake(Lane& lane) {
   lane.woken = true;
