@@ -1773,7 +1773,7 @@ components:
       description: The message's id, the caller's key or one of ours; also where the request was refused
       schema: {type: string}
     Way:
-      description: "How it went: `inproc`, `http`, `amqp;queue=embedded`; after a fallback `inproc;fallback-from=amqp`. Of an error the last way that was tried"
+      description: "How it went: `inproc`, `http`, `amqp;queue=embedded`, `amqp;queue=postgresql`; after a fallback `inproc;fallback-from=amqp`. Of an error the last way that was tried"
       schema: {type: string}
     Duplicate:
       description: "`true` where the destination had this message already; else left out"
@@ -2328,7 +2328,7 @@ components:
       additionalProperties: false
     System:
       type: object
-      required: [version, role, pid, started_at, uptime_seconds, readiness, listening, quantiles, actions, queue, stores, services, peers, sources, destinations, quotas]
+      required: [version, role, pid, started_at, uptime_seconds, readiness, listening, quantiles, actions, queue, stores, services, peers, sources, destinations, quotas, processes]
       properties:
         version: {type: string}
         role: {type: string, description: all-in-one or the service's command}
@@ -2432,6 +2432,18 @@ components:
               max_bytes: {type: integer}
               full: {type: boolean, description: Its sources are paused and its callers are refused}
             additionalProperties: false
+        processes:
+          type: array
+          description: The processes that share the journal. Empty without `journal.url`
+          items:
+            type: object
+            required: [name, self, state, leases]
+            properties:
+              name: {type: string}
+              self: {type: boolean, description: It is the process that answers}
+              state: {type: string, enum: [ok, gone]}
+              leases: {type: integer, minimum: 0, description: The number of sources and destinations that it owns}
+            additionalProperties: false
         peers:
           type: array
           items:
@@ -2468,6 +2480,7 @@ components:
           duplicates: {type: integer, minimum: 0}
           state: {type: string, enum: [read, failing, ended, waiting, paused]}
           because: {type: string, description: "Why it is failing, waiting or paused"}
+          owner: {type: string, description: "The process that reads it, with a shared journal"}
           position: {type: string, description: "Where it continues, if FlexiConnect stores that"}
           lag: {type: integer, minimum: 0, description: "Unread messages, if its server tells"}
           lag_bytes: {type: integer, minimum: 0, description: Unread bytes of files}
@@ -2491,6 +2504,7 @@ components:
           dead_letters: {type: integer, minimum: 0, description: In the journal}
           state: {type: string, enum: [ok, failing, parked, paused]}
           because: {type: string, description: "Why it is failing, parked or paused"}
+          owner: {type: string, description: "The process that writes to it, with a shared journal"}
           last_error: {type: string}
           last_error_at: {type: string, format: date-time}
           held_until: {type: string, format: date-time, description: The end of the receiver's `Retry-After`}

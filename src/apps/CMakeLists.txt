@@ -22,7 +22,7 @@ target_link_libraries(flexi_apps PRIVATE flexi_build_info)
 
 target_sources(flexi_apps PRIVATE cli/add_connectors.cpp cli/copy_report.cpp
   copy/copy.cpp copy/copy_addresses.cpp copy/copy_folder.cpp copy/copy_record.cpp copy/copy_run.cpp copy/copy_state.cpp copy/failed_messages.cpp copy/saved_copies.cpp)
-target_sources(flexi_apps PRIVATE cli/add_flow_control.cpp cli/add_messages.cpp cli/table.cpp
+target_sources(flexi_apps PRIVATE cli/add_flow_control.cpp cli/add_journal.cpp cli/add_messages.cpp cli/table.cpp
   flows/flow_monitor.cpp flows/message_api.cpp flows/oauth_token.cpp flows/service_address.cpp flows/webhook_client.cpp)
 # Moving users and log entries from one store to another.
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)

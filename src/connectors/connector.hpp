@@ -26,6 +26,9 @@ struct Connector {
   Position position = Position::none;
   /// A checkpoint for people: "orders.csv: line 17". Null: the server keeps the position.
   std::string (*describe_checkpoint)(const std::string& checkpoint) = nullptr;
+  /// Where it runs in a cluster: in any one process, as a source in every process because its server divides the records, or on its own host.
+  enum class Placement { any, group, host };
+  Placement placement = Placement::any;
   bool can_peek = false;  ///< its source honours Endpoint::peek, or changes nothing anyway
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.

@@ -60,6 +60,9 @@ class Destination {
 
   virtual ~Destination() = default;
 
+  /// In a cluster, called first. Each owner of the destination has a new object and a higher token. A system that can check the token refuses the
+  /// writes of an earlier owner, who may have been frozen in the middle of a delivery. @param writer Delivery::writer
+  virtual void set_fence(std::string_view /*writer*/, std::uint64_t /*token*/) {}
   /// Called before the first deliver() with the last committed checkpoint(), and again until it succeeds. The checkpoint is empty at the first
   /// use, after a change of address, and always where there is no journal.
   virtual Result<void> resume(std::string_view /*checkpoint*/) { return ok(); }

@@ -26,6 +26,7 @@ struct FlowRow {
   std::string first_action{};  ///< its name before any rename, made unique; the scope of its ids at destinations
   Offset end = 0;              ///< of the next record
   std::int64_t bytes = 0;      ///< of all its batches, uncompressed
+  std::uint64_t version = 0;   ///< see SharedJournal
 };
 
 /// The account of one destination: accepted = delivered + filtered + expired + discarded + dead + delayed + pending.
@@ -53,7 +54,8 @@ struct CursorRow {
   std::string progress{};  ///< see progress.hpp
   Offset end = 0;          ///< of the last batch that is addressed to it
   CursorCounts counts{};
-  std::string paused{};  ///< PauseRow::reason; set by Flow, not by the journal
+  std::string paused{};       ///< PauseRow::reason; set by Flow or by a SharedJournal
+  std::uint64_t version = 0;  ///< see SharedJournal
 };
 
 struct SourceRow {
@@ -86,6 +88,8 @@ struct SpanRow {
 
 /// An index entry for an id that is not derived from a position.
 struct KeyRow {
+  /// As `expires_at`: its sender has decided to drop the record.
+  static constexpr Timestamp kAbandoned{std::chrono::microseconds(1)};
   RowId flow = 0;
   Offset offset = 0;
   std::string id{};
@@ -114,10 +118,12 @@ struct DeliveryRow {
   Offset first = 0, end = 0;
   Timestamp at{};
   std::string outcomes{};  ///< pipeline::OutcomeRuns
+  std::string replies{};   ///< for callers that wait in other processes; only a SharedJournal stores them
 };
 
 /// Recent position ids of a source that redelivers.
 struct SeenRow {
+  static constexpr int kSlotShift = 48;  ///< the serial's higher bits are the LeaseRow::slot of its reader
   RowId source = 0;
   std::int64_t serial = 0;
   std::vector<PositionId> ids{};
@@ -139,6 +145,16 @@ struct AttemptRow {
   std::chrono::microseconds duration{};
   int status = 0;  ///< of a webhook's answer
   std::string reason{}, body{};
+};
+
+/// The right of one process to run a source or a destination.
+struct LeaseRow {
+  RowId endpoint = 0;
+  std::int64_t slot = 0;     ///< above 0: an additional member of a source's consumer group
+  std::string node{};        ///< empty: it is free
+  std::uint64_t token = 0;   ///< the fencing token, which increases with every acquisition and revocation; below 2^53
+  std::int64_t retries = 0;  ///< how often operators have asked its holder to retry at once
+  bool is_void = false;      ///< it dates from before a restart or failover of the database
 };
 
 /// Changes that are committed together or not at all.
@@ -169,6 +185,11 @@ struct Transaction {
   std::vector<PauseRow> pauses{};
   std::vector<AttemptRow> attempts{};
   std::vector<std::pair<RowId, Timestamp>> expired_attempts{};  ///< a flow's attempts before that time are deleted
+
+  // Only a SharedJournal has leases.
+  std::vector<LeaseRow> fences{};  ///< the commit fails unless all of these tokens are current
+  std::vector<RowId> revoked{};    ///< endpoints whose holders must acquire their leases again
+  std::vector<RowId> retried{};    ///< endpoints whose LeaseRow::retries increases
 
   /// The change of this cursor, which is added if there is none.
   CursorChange& change(RowId cursor) {
@@ -213,7 +234,7 @@ class Journal {
   virtual ~Journal() = default;
 
   virtual Result<Snapshot> load() = 0;
-  /// @return ok once it is durable. After an Error, no later call of this object sees any part of it
+  /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of it
   virtual Result<void> commit(const Transaction& transaction) = 0;
 
   /// The batch that contains `offset`, or else the next one.

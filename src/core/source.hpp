@@ -60,6 +60,10 @@ class Intake {
   /// Whether ids are digests of Origin::dedup_key: with RabbitMQ as the buffer, and for a while after an upgrade. Changes only in push().
   virtual bool needs_dedup_keys() const = 0;
 
+  /// `only`: outside a cluster. In one, the `first` has the stored checkpoint, and a source with a consumer group also runs in every other process.
+  enum class Member { only, first, additional };
+  virtual Member member() const { return Member::only; }
+
   /// Sleeps, but not beyond a stop request. @return false: the source is stopping
   virtual bool sleep(std::chrono::milliseconds time) = 0;
   virtual bool stopping() const = 0;

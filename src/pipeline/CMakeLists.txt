@@ -5,6 +5,7 @@ flexi_library(flexi_pipeline
   SOURCES admission.cpp appender.cpp backlogs.cpp dead_letters.cpp destination_client.cpp flow.cpp flow_metrics.cpp ids.cpp outgoing_batch.cpp pipeline.cpp progress.cpp receipts.cpp
           reconcile.cpp redelivery_filter.cpp retention.cpp send_batch.cpp send_requests.cpp sender.cpp shape.cpp source_reader.cpp thread_scheduler.cpp
           controls.cpp message_filter.cpp replay.cpp search.cpp waiters.cpp window.cpp write_through.cpp writer.cpp
+          assignment.cpp group_filter.cpp membership.cpp reports.cpp stored_replies.cpp supervise_tasks.cpp supervisor.cpp
   LINKS flexi_content
   PRIVATE_LINKS flexi_sqlite OpenSSL::Crypto PkgConfig::XXHASH)
 flexi_test(destination_client_test SOURCES destination_client_test.cpp LINKS flexi_pipeline)

@@ -59,21 +59,34 @@ bool Admission::is_in_use(const History& history, const std::vector<Disposition>
   });
 }
 
+Result<std::shared_ptr<const core::Batch>> Admission::new_records_of(const SourceBatch& batch) {
+  if (!batch.group || batch.spans.all().empty()) return batch.batch;
+  if (std::ranges::count(refreshed_, batch.group.get()) == 0) {
+    FLEXI_TRY(batch.group->refresh(*flow_.environment().shared));
+    refreshed_.push_back(batch.group.get());
+  }
+  const auto rest = batch.group->without_redeliveries(*batch.batch);
+  return rest ? rest : batch.batch;
+}
+
 Result<std::uint64_t> Admission::admit(const SourceBatch& batch) {
   if (active_.empty()) return core::unavailable(batch.source.identity.label + " has no destination");
   const auto hops = source_hop(batch.source.identity.display, appender_.now());
-  auto duplicates = batch.redeliveries;
+  FLEXI_TRY(const auto records, new_records_of(batch));
+  auto duplicates = batch.redeliveries + batch.batch->size() - records->size();
   if (!batch.has_text_ids) {
-    appender_.add_batch(batch.batch, batch.spans, source_targets_, hops);
-    count(source_targets_, &CursorCounts::accepted, batch.batch->size());
+    appender_.add_batch(records, batch.spans, source_targets_, hops);
+    count(source_targets_, &CursorCounts::accepted, records->size());
   }
-  for (std::size_t i = 0; batch.has_text_ids && i < batch.batch->size(); ++i) {
-    FLEXI_TRY(const bool duplicate, admit_indexed((*batch.batch)[i], hops));
+  for (std::size_t i = 0; batch.has_text_ids && i < records->size(); ++i) {
+    FLEXI_TRY(const bool duplicate, admit_indexed((*records)[i], hops));
     duplicates += duplicate;
   }
   count(active_, &CursorCounts::duplicates, duplicates);
+  if (batch.lease && std::ranges::count(transaction_.fences, batch.source.id, &core::LeaseRow::endpoint) == 0)
+    transaction_.fences.push_back(batch.lease->row());
   std::erase_if(transaction_.sources, [&batch](auto& earlier) { return earlier.id == batch.source.id; });
-  transaction_.sources.push_back(batch.source);
+  if (!batch.lease || batch.lease->row().slot == 0) transaction_.sources.push_back(batch.source);
   transaction_.seen.insert(transaction_.seen.end(), batch.seen.begin(), batch.seen.end());
   return duplicates;
 }

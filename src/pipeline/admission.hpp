@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "pipeline/appender.hpp"
+#include "pipeline/group_filter.hpp"
+#include "pipeline/lease.hpp"
 #include "pipeline/receipts.hpp"
 
 namespace flexi::pipeline {
@@ -22,6 +24,9 @@ struct SourceBatch {
   std::vector<core::SeenRow> seen{};
   /// Called after the commit, with the number of all duplicates.
   std::function<void(const SourceBatch&, std::uint64_t)> committed{};
+  // In a cluster.
+  std::shared_ptr<Lease> lease{};
+  std::shared_ptr<GroupFilter> group{};
 };
 
 /// What a caller hands to the writer.
@@ -57,6 +62,8 @@ class Admission {
     std::vector<core::KeyRow> keys{};
     std::optional<std::uint64_t> staged_digest{};  ///< if the id is added by this transaction
   };
+  /// The batch's records without those that other members of its group have committed.
+  core::Result<std::shared_ptr<const core::Batch>> new_records_of(const SourceBatch& batch);
   bool is_recent(core::Timestamp time) const;
   bool is_in_use(const History& history, const std::vector<Disposition>& dispositions) const;
   /// @return whether it is a duplicate
@@ -72,6 +79,7 @@ class Admission {
   const Targets active_, source_targets_;
   bool has_freed_ids_ = false;  ///< a record of this flow has expired or was discarded
   std::unordered_map<std::string, History> histories_;
+  std::vector<const GroupFilter*> refreshed_;
 };
 
 }  // namespace flexi::pipeline

@@ -83,17 +83,19 @@ Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorR
   for (const auto& cursor : cursors) {
     remove_sender(cursor.id);
     auto& from = flow(cursor.flow);
-    auto& to = *flows.at(how.outcome == Outcome::moved ? how.to.flow : cursor.flow);
-    for (Window window(from, cursor.id);; window.committed()) {
+    auto& to = running(how.outcome == Outcome::moved ? how.to.flow : cursor.flow);
+    for (;;) {
       auto writes = to.flow.lock_writes();
+      FLEXI_TRY(const auto lock, lock_journal({from.id(), to.flow.id()}));
+      if (cursor.parked && !from.cursor(cursor.id).parked) return core::conflict(cursor.identity.label + " is configured again in another process");
+      Window window(from, cursor.id);
       core::Transaction transaction;
       Appender appender(to.flow, transaction);
       FLEXI_TRY(const auto count, how.stage(from, cursor.id, window, transaction, appender));
       if (count == 0) break;
       if (moved.messages > 0 && budget.expired()) return moved.more = true, moved;
       appender.finish();
-      FLEXI_TRY(to.flow.commit(transaction));
-      if (&from != &to.flow) from.apply(transaction);
+      FLEXI_TRY(commit(transaction));
       writes.unlock();
       if (how.outcome == Outcome::moved && !transaction.held.empty()) to.writer.recheck_delayed();
       moved.messages += count;

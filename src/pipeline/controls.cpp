@@ -36,14 +36,27 @@ Result<void> Pipeline::Impl::change_sources(const std::vector<core::RowId>& ids,
     const auto removed = readers.extract(id);
     lock.unlock();  // its destructor waits for the source
   }
-  auto changed = change();
-  if (const auto committed = changed ? environment.journal.commit(changed.value()) : core::ok(); !committed) changed = committed.error();
-  if (changed) apply(changed.value());
-  if (!ids.empty()) {
+  const auto committed = [&]() -> Result<void> {
+    FLEXI_TRY(const auto lock, lock_journal({}));
+    FLEXI_TRY(auto transaction, change());
+    transaction.revoked = ids;
+    return commit(transaction);
+  }();
+  if (supervisor) {
+    supervisor->update();
+  } else if (!ids.empty()) {
     FLEXI_TRY(configure(specs, {}));
   }
-  FLEXI_TRY(changed);
-  return core::ok();
+  return committed;
+}
+
+Result<std::vector<core::RowId>> Pipeline::Impl::rows_of(const ConfiguredSource& source) const {
+  std::vector<core::RowId> ids{source.id};
+  if (source.spec.identity.host.empty()) return ids;
+  FLEXI_TRY(const auto stored, environment.journal.load());
+  for (const auto& row : stored.sources)
+    if (row.id != source.id && !row.retired && row.identity.label == source.spec.identity.label) ids.push_back(row.id);
+  return ids;
 }
 
 Result<std::vector<std::string>> Pipeline::set_paused(const std::string& name, bool paused) {
@@ -56,40 +69,54 @@ Result<std::vector<std::string>> Pipeline::set_paused(const std::string& name, b
   for (const auto& source : impl_->sources) {
     const auto& label = source.spec.identity.label;
     if (name != label && (paused || name != source.action)) continue;
-    if (impl_->readers.contains(source.id) == paused) sources.push_back(source.id), transaction.pauses.push_back({source.id, reason});
+    FLEXI_TRY(const auto ids, impl_->rows_of(source));
+    if ((std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0) != paused)
+      for (const auto id : ids) sources.push_back(id), transaction.pauses.push_back({id, reason});
     labels.push_back(label);
   }
   const auto destinations = impl_->destinations_named(name);
   if (!destinations && labels.empty()) return destinations.error();
   for (const auto& cursor : destinations ? destinations.value() : std::vector<core::CursorRow>()) {
     transaction.pauses.push_back({cursor.id, reason});
+    if (!paused) transaction.retried.push_back(cursor.id);
     labels.push_back(cursor.identity.label);
   }
   if (labels.empty()) return impl_->unknown_endpoint(name);
   FLEXI_TRY(impl_->change_sources(sources, [&transaction] { return transaction; }));
-  for (const auto& pause : transaction.pauses)
-    if (const auto sender = impl_->senders.find(pause.endpoint); !paused && sender != impl_->senders.end()) sender->second->retry_now();
+  for (const auto id : transaction.retried) impl_->retry_locally(id);
   impl_->environment.log.info(paused ? "paused" : "resumed", {{"label", name}});
   return labels;
+}
+
+void Pipeline::Impl::retry_locally(core::RowId endpoint) {
+  if (const auto reader = readers.find(endpoint); reader != readers.end()) reader->second->retry_now();
+  if (const auto sender = senders.find(endpoint); sender != senders.end()) sender->second->retry_now();
 }
 
 Result<std::vector<std::string>> Pipeline::retry_now(const std::string& name) {
   std::lock_guard lock(impl_->administration);
   std::vector<std::string> labels;
+  core::Transaction transaction;
   for (const auto& source : impl_->sources) {
-    const auto reader = impl_->readers.find(source.id);
-    if (reader == impl_->readers.end() || (name != source.spec.identity.label && name != source.action)) continue;
-    reader->second->retry_now();
-    labels.push_back(source.spec.identity.label);
+    const auto& label = source.spec.identity.label;
+    if ((name != label && name != source.action) || std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0) continue;
+    FLEXI_TRY(const auto ids, impl_->rows_of(source));
+    transaction.retried.insert(transaction.retried.end(), ids.begin(), ids.end());
+    labels.push_back(label);
   }
   const auto destinations = impl_->destinations_named(name);
   if (!destinations && labels.empty()) return destinations.error();
   for (const auto& cursor : destinations ? destinations.value() : std::vector<core::CursorRow>()) {
     if (!cursor.paused.empty() && name == cursor.identity.label) return core::conflict(name + " is paused: resume it instead");
-    impl_->senders.at(cursor.id)->retry_now();
+    transaction.retried.push_back(cursor.id);
     labels.push_back(cursor.identity.label);
   }
   if (labels.empty()) return impl_->unknown_endpoint(name);
+  if (impl_->supervisor) {
+    FLEXI_TRY(impl_->commit(transaction));
+  } else {
+    for (const auto id : transaction.retried) impl_->retry_locally(id);
+  }
   return labels;
 }
 

@@ -35,6 +35,7 @@ Result<std::pair<core::Timestamp, core::RowId>> parse_page_cursor(std::string_vi
 /// @param payload replaces that of the replayed letters
 Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate, const std::optional<std::string>& payload = {}) {
   const auto writes = flow.lock_writes();
+  FLEXI_TRY(const auto lock, flow.lock_journal());
   core::Transaction transaction;
   Appender appender(flow, transaction);
   for (const auto& row : letters) {

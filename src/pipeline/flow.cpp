@@ -75,49 +75,80 @@ std::int64_t Flow::least_pending_bytes() const {
   return least;
 }
 
+Result<std::unique_ptr<core::SharedJournal::Lock>> Flow::lock_journal() {
+  if (!environment_.shared) return nullptr;
+  FLEXI_TRY(auto lock, environment_.shared->lock({&id_, 1}));
+  apply({}, lock->state);
+  return lock;
+}
+
 Result<void> Flow::commit(const core::Transaction& transaction) {
-  FLEXI_TRY(environment_.journal.commit(transaction));
-  apply(transaction);
+  FLEXI_TRY(const auto changed, environment_.commit(transaction));
+  apply(transaction, changed);
   return core::ok();
 }
 
-void Flow::apply(const core::Transaction& transaction) {
-  std::vector<std::shared_ptr<Scheduler::Task>> with_work;
+void Flow::apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed) {
+  Tasks with_work;
   {
     std::lock_guard lock(mutex_);
-    for (auto& row : transaction.flows)
-      if (row.id == id_) row_ = row;
-    for (auto& row : transaction.cursors) {
-      if (row.flow != id_) continue;
-      auto& known = cursors_.try_emplace(row.id, Cursor{row}).first->second.row;
-      known.identity = row.identity;
-      known.parked = row.parked;
-    }
-    for (auto& pause : transaction.pauses) {
-      const auto found = cursors_.find(pause.endpoint);
-      if (found == cursors_.end()) continue;
-      found->second.row.paused = pause.reason;
-      if (found->second.task) with_work.push_back(found->second.task);
-    }
+    if (!environment_.shared) apply_changes(transaction, with_work);
+    else if (!replace_rows(changed, with_work)) return;
     for (auto& batch : transaction.batches) {
       if (batch.flow != id_) continue;
       cache_.push_back(std::make_shared<const core::BatchRow>(batch));
       cached_bytes_ += batch.bytes;
-    }
-    for (auto& change : transaction.changes) {
-      const auto found = cursors_.find(change.cursor);
-      if (found == cursors_.end()) continue;
-      auto& [row, task, next] = found->second;
-      row.counts += change.added;
-      if (change.progress) row.progress = *change.progress, next = Progress::decode_next(row.progress);
-      if (change.end > row.end && task) with_work.push_back(task);
-      row.end = std::max(row.end, change.end);
     }
     evict_cached_batches();
     ++version_;
   }
   for (auto& task : with_work) task->wake();
   notify();
+}
+
+void Flow::apply_changes(const core::Transaction& transaction, Tasks& with_work) {
+  for (auto& row : transaction.flows)
+    if (row.id == id_) row_ = row;
+  for (auto& row : transaction.cursors) {
+    if (row.flow != id_) continue;
+    auto& known = cursors_.try_emplace(row.id, Cursor{row}).first->second.row;
+    known.identity = row.identity;
+    known.parked = row.parked;
+  }
+  for (auto& pause : transaction.pauses) {
+    const auto found = cursors_.find(pause.endpoint);
+    if (found == cursors_.end()) continue;
+    found->second.row.paused = pause.reason;
+    if (found->second.task) with_work.push_back(found->second.task);
+  }
+  for (auto& change : transaction.changes) {
+    const auto found = cursors_.find(change.cursor);
+    if (found == cursors_.end()) continue;
+    auto& [row, task, next] = found->second;
+    row.counts += change.added;
+    if (change.progress) row.progress = *change.progress, next = Progress::decode_next(row.progress);
+    if (change.end > row.end && task) with_work.push_back(task);
+    row.end = std::max(row.end, change.end);
+  }
+}
+
+bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work) {
+  constexpr int kShift = core::SharedJournal::kGenerationShift;
+  bool replaced = false;
+  for (const auto& row : changed.flows) {
+    if (row.id != id_ || row.version <= row_.version) continue;
+    if (row.version >> kShift != row_.version >> kShift) cache_.clear(), cached_bytes_ = 0;  // the offsets may be used again
+    row_ = row, replaced = true;
+  }
+  for (const auto& row : changed.cursors) {
+    if (row.flow != id_) continue;
+    auto& [known, task, next] = cursors_[row.id];
+    if (row.version <= known.version) continue;
+    if (task && (row.end > known.end || row.paused != known.paused)) with_work.push_back(task);
+    if (writer_ && (row.counts.delayed > 0 || waiters_.size() > 0)) with_work.push_back(writer_);
+    known = row, next = Progress::decode_next(row.progress), replaced = true;
+  }
+  return replaced;
 }
 
 void Flow::evict_cached_batches() {
@@ -131,8 +162,12 @@ void Flow::evict_cached_batches() {
 }
 
 Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) const {
-  if (std::lock_guard lock(mutex_); !cache_.empty() && cache_.front()->first <= offset && offset < cache_.back()->end)
-    return *std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
+  {
+    std::lock_guard lock(mutex_);
+    // The batches of other processes are missing from the cache.
+    const auto cached = std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
+    if (cached != cache_.end() && (*cached)->first <= offset) return *cached;
+  }
   FLEXI_TRY(auto stored, environment_.journal.read(id_, offset));
   return stored ? std::make_shared<const core::BatchRow>(std::move(*stored)) : nullptr;
 }
@@ -140,6 +175,11 @@ Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) co
 void Flow::subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task) {
   std::lock_guard lock(mutex_);
   cursors_.at(cursor).task = std::move(task);
+}
+
+void Flow::subscribe_writer(std::shared_ptr<Scheduler::Task> task) {
+  std::lock_guard lock(mutex_);
+  writer_ = std::move(task);
 }
 
 bool Flow::wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const {

@@ -51,15 +51,20 @@ class Flow {
   /// Held while building and committing a transaction that appends, trims, releases held rows or changes cursors' identities.
   /// A sender commits its own progress without it.
   [[nodiscard]] std::unique_lock<std::mutex> lock_writes() { return std::unique_lock(write_mutex_); }
+  /// Extends the write lock to the other processes of a cluster, until the next commit, and brings the mirror up to date. Null: there are none.
+  core::Result<std::unique_ptr<core::SharedJournal::Lock>> lock_journal();
   core::Result<void> commit(const core::Transaction& transaction);
   /// Takes over this flow's part of a committed transaction, and wakes those whom it concerns.
-  void apply(const core::Transaction& transaction);
+  /// @param changed rows of a shared journal, which replace older ones
+  void apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed);
 
   /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is none
   core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
 
   /// @param task woken when records are appended for the cursor; null: none
   void subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task);
+  /// @param task woken when a shared journal has changed the cursors while callers wait or records are delayed
+  void subscribe_writer(std::shared_ptr<Scheduler::Task> task);
   /// Blocks until `ready` is true, which is checked after every transaction and notify(). @return its last result
   bool wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const;
   void notify() const;
@@ -72,6 +77,11 @@ class Flow {
     std::shared_ptr<Scheduler::Task> task{};
     core::Offset next = 0;
   };
+  using Tasks = std::vector<std::shared_ptr<Scheduler::Task>>;
+  // These require `mutex_`, and add the tasks to wake.
+  void apply_changes(const core::Transaction& transaction, Tasks& with_work);
+  /// @return whether any row was newer
+  bool replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work);
   void evict_cached_batches();
 
   const Environment& environment_;
@@ -81,7 +91,8 @@ class Flow {
   std::atomic<std::int64_t> reserved_messages_ = 0, reserved_bytes_ = 0;
   std::atomic<std::uint64_t> version_ = 0;
 
-  mutable std::mutex mutex_;  ///< the next four members
+  mutable std::mutex mutex_;  ///< the next five members
+  std::shared_ptr<Scheduler::Task> writer_;
   core::FlowRow row_;
   std::map<core::RowId, Cursor> cursors_;
   std::deque<std::shared_ptr<const core::BatchRow>> cache_;  ///< the newest batches

@@ -17,17 +17,24 @@ namespace {
 
 constexpr Retention kRetentionOfRemovedActions{std::chrono::days(7), 1 << 30};
 
+}  // namespace
+
 SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason) {
   SourceStatus status{action, spec.identity.display, spec.identity.label, SourceStatus::State::paused, reason};
   if (spec.describe_position) status.position = spec.describe_position(row.checkpoint, row.reader);
   return status;
 }
 
-}  // namespace
-
-Flow& Pipeline::Impl::flow(core::RowId id) const {
+RunningFlow& Pipeline::Impl::running(core::RowId id) const {
   std::shared_lock lock(mutex);
-  return flows.at(id)->flow;
+  return *flows.at(id);
+}
+
+std::vector<RunningFlow*> Pipeline::Impl::all_flows() const {
+  std::shared_lock lock(mutex);
+  std::vector<RunningFlow*> all;
+  for (const auto& [id, running] : flows) all.push_back(running.get());
+  return all;
 }
 
 std::vector<core::CursorRow> Pipeline::Impl::all_cursors() const {
@@ -38,10 +45,26 @@ std::vector<core::CursorRow> Pipeline::Impl::all_cursors() const {
   return all;
 }
 
-void Pipeline::Impl::apply(const core::Transaction& changes) {
-  for (std::unique_lock lock(mutex); const auto& row : changes.flows)
-    if (!flows.contains(row.id)) flows[row.id] = std::make_unique<RunningFlow>(environment, metrics, row);
-  for (const auto& [id, running] : flows) running->flow.apply(changes);
+void Pipeline::Impl::apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed) {
+  for (auto row : environment.shared ? changed.flows : transaction.flows) {
+    if (std::shared_lock lock(mutex); flows.contains(row.id)) continue;
+    std::unique_lock lock(mutex);
+    if (auto& added = flows[row.id]; !added) added = std::make_unique<RunningFlow>(environment, metrics, std::move(row));
+  }
+  for (auto* each : all_flows()) each->flow.apply(transaction, changed);
+}
+
+Result<void> Pipeline::Impl::commit(const core::Transaction& transaction) {
+  FLEXI_TRY(const auto changed, environment.commit(transaction));
+  apply(transaction, changed);
+  return core::ok();
+}
+
+Result<std::unique_ptr<core::SharedJournal::Lock>> Pipeline::Impl::lock_journal(const std::vector<core::RowId>& ids) {
+  if (!environment.shared) return nullptr;
+  FLEXI_TRY(auto lock, environment.shared->lock(ids));
+  apply({}, lock->state);
+  return lock;
 }
 
 void Pipeline::Impl::stop_readers_missing_from(const std::vector<FlowSpec>& wanted) {
@@ -63,25 +86,33 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   if (stopped) return core::unavailable("the service is stopping");
   stop_readers_missing_from(wanted);  // first, so that a changed source resumes from its final checkpoint
 
+  const auto locked = all_flows();
   std::vector<std::unique_lock<std::mutex>> write_locks;
-  for (const auto& [id, running] : flows) write_locks.push_back(running->flow.lock_writes());
-  FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices));
-  if (const auto& changes = plan.changes; !changes.flows.empty() || !changes.cursors.empty() || !changes.sources.empty()) {
-    FLEXI_TRY(environment.journal.commit(changes));
-    apply(changes);
+  for (auto* each : locked) write_locks.push_back(each->flow.lock_writes());
+  FLEXI_TRY(auto journal_lock, lock_journal({}));
+  FLEXI_TRY(const auto others, supervisor ? supervisor->other_processes() : OtherProcesses());
+  FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices, others));
+  if (supervisor) {
+    FLEXI_TRY(supervisor->prepare(plan));
   }
+  if (const auto& changes = plan.changes; !changes.flows.empty() || !changes.cursors.empty() || !changes.sources.empty()) {
+    FLEXI_TRY(commit(changes));
+  }
+  journal_lock.reset();
   specs = std::move(wanted);
-  configure_writers(plan);
+  configure_writers(plan, locked);
   start_tasks(plan);
   for (const auto& note : plan.notes) environment.log.warning("the flows have changed", {{"note", note}});
   return std::move(plan.notes);
 }
 
-void Pipeline::Impl::configure_writers(const Reconciliation& plan) {
-  for (const auto& [id, running] : flows) {
-    const auto action = std::find_if(plan.actions.begin(), plan.actions.end(), [id = id](auto& planned) { return planned.flow == id; });
+void Pipeline::Impl::configure_writers(const Reconciliation& plan, const std::vector<RunningFlow*>& locked) {
+  for (auto* running : all_flows()) {
+    const auto id = running->flow.id();
+    const auto writes = std::ranges::count(locked, running) > 0 ? std::unique_lock<std::mutex>() : running->flow.lock_writes();
+    const auto action = std::find_if(plan.actions.begin(), plan.actions.end(), [id](auto& planned) { return planned.flow == id; });
     if (action == plan.actions.end()) {
-      if (running->flow.row().bytes > 0) running->writer.configure(kRetentionOfRemovedActions, {});
+      if (running->flow.row().bytes > 0 || supervisor) running->writer.configure(kRetentionOfRemovedActions, {});
       continue;
     }
     const auto& spec = specs[action - plan.actions.begin()];
@@ -94,7 +125,7 @@ void Pipeline::Impl::configure_writers(const Reconciliation& plan) {
 void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
   std::unique_lock lock(mutex);
   configured.clear();
-  waiting_sources.clear(), paused_sources.clear(), sources.clear();
+  waiting_sources.clear(), paused_sources.clear(), sources.clear(), destinations.clear();
   std::set<core::RowId> active;
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const auto& spec = specs[i];
@@ -102,17 +133,20 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
     auto& running = *(configured[spec.action] = flows.at(action.flow).get());
     for (std::size_t j = 0; j < spec.destinations.size(); ++j) {
       const auto cursor = *active.insert(action.cursors[j]).first;
+      destinations.push_back({cursor, action.flow, spec.destinations[j]});
+      if (supervisor) continue;
       auto& sender = senders[cursor];
-      if (!sender) sender = std::make_unique<Sender>(running.flow, metrics, cursor, epoch + "-" + std::to_string(cursor));
+      if (!sender) sender = std::make_unique<Sender>(running.flow, metrics, cursor, epoch + "-" + std::to_string(cursor), nullptr);
       sender->set_destination(spec.destinations[j]);
     }
     for (std::size_t j = 0; j < spec.sources.size(); ++j) {
       const auto& [row, waiting, paused] = action.sources[j];
       const auto& source = spec.sources[j];
-      if (waiting.empty()) sources.push_back({row.id, spec.action, source});
+      if (waiting.empty()) sources.push_back({row.id, action.flow, spec.action, source});
       if (!waiting.empty()) waiting_sources.push_back({spec.action, source.identity.display, source.identity.label, SourceStatus::State::waiting, waiting});
       else if (!paused.empty()) paused_sources.push_back(paused_status(spec.action, source, row, paused));
-      else if (!readers.contains(row.id)) readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through);
+      else if (!supervisor && !readers.contains(row.id))
+        readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through, nullptr);
     }
   }
   for (const auto& [cursor, sender] : senders)
@@ -131,15 +165,20 @@ Pipeline::Pipeline(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Pipeline::~Pipeline() { stop({}); }
 
 Result<std::unique_ptr<Pipeline>> Pipeline::open(Environment environment) {
-  FLEXI_TRY(auto stored, environment.journal.load());
   auto impl = std::make_unique<Impl>(environment);
-  impl->epoch = std::move(stored.epoch);
-  impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors), .pauses = std::move(stored.pauses)});
+  if (environment.shared) {
+    impl->supervisor = std::make_unique<Supervisor>(*impl);
+  } else {
+    FLEXI_TRY(auto stored, environment.journal.load());
+    impl->epoch = std::move(stored.epoch);
+    impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors), .pauses = std::move(stored.pauses)}, {});
+  }
   return std::unique_ptr<Pipeline>(new Pipeline(std::move(impl)));
 }
 
 Result<std::vector<std::string>> Pipeline::configure(std::vector<FlowSpec> flows) {
   std::lock_guard lock(impl_->administration);
+  if (impl_->supervisor) return impl_->supervisor->configure(std::move(flows));
   auto notes = impl_->configure(std::move(flows), {});
   if (!notes && !impl_->specs.empty()) (void)impl_->configure(impl_->specs, {});  // restarts the sources that were stopped for nothing
   return notes;
@@ -152,6 +191,7 @@ Result<void> Pipeline::resume_source(const std::string& label, const std::string
   if (std::none_of(impl_->waiting_sources.begin(), impl_->waiting_sources.end(), [&label](auto& source) { return source.label == label; }))
     return core::not_found(label + " is not a waiting source; " + (labels.empty() ? "no source is waiting" : "these are waiting: " + labels));
   FLEXI_TRY(impl_->configure(impl_->specs, {{label, from_label}}));
+  if (impl_->supervisor) impl_->supervisor->update();
   return core::ok();
 }
 
@@ -159,6 +199,7 @@ void Pipeline::start_sources() {
   std::lock_guard lock(impl_->administration);
   impl_->reading = true;
   for (const auto& [id, reader] : impl_->readers) reader->start();
+  if (impl_->supervisor) impl_->supervisor->wake();
 }
 
 void Pipeline::stop_sources() {
@@ -166,13 +207,18 @@ void Pipeline::stop_sources() {
   if (std::exchange(impl_->stopped, true)) return;
   for (const auto& [id, reader] : impl_->readers) reader->request_stop();
   for (const auto& [id, reader] : impl_->readers) reader->stop();
+  if (impl_->supervisor) impl_->supervisor->wake();
 }
 
 void Pipeline::stop(std::chrono::milliseconds grace) {
   const auto until = core::CallContext::with_timeout(grace);
   stop_sources();
+  if (impl_->supervisor) impl_->supervisor->stop();
   std::lock_guard lock(impl_->administration);
   impl_->specs.clear();
+  std::unique_lock changing(impl_->mutex);
+  impl_->destinations.clear();
+  changing.unlock();
   for (const auto& [cursor, sender] : impl_->senders) sender->set_destination({});
   for (const auto& cursor : impl_->all_cursors()) {
     const auto sender = impl_->senders.find(cursor.id);
@@ -180,13 +226,15 @@ void Pipeline::stop(std::chrono::milliseconds grace) {
     if (!until.expired()) impl_->flow(cursor.flow).wait(until.remaining(), [&sender] { return !sender->second->has_requests_in_flight(); });
     impl_->remove_sender(cursor.id);
   }
-  for (const auto& [id, running] : impl_->flows) running->writer.stop();
+  if (impl_->supervisor) impl_->supervisor->leave();
+  for (auto* running : impl_->all_flows()) running->writer.stop();
 }
 
 void Pipeline::publish(core::Request request, const core::CallContext& context, RequestTarget::Done done) {
   const auto* payload = request.payload.get_if<core::Json>();
   if (!payload || !runtime::is_utf8(payload->text)) return done(core::invalid_argument("the payload of " + request.action + " must be JSON in UTF-8"));
   if (context.expired()) return done(runtime::cancelled_error(core::Sent::no));
+  if (const auto outage = impl_->supervisor ? impl_->supervisor->outage() : std::nullopt) return done(*outage);
   if (request.id.empty()) request.id = core::MessageId::generate();
 
   const auto digest = payload_digest(*payload);
@@ -211,28 +259,39 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   if (const auto queued = running->second->writer.publish(std::move(message)); !queued) done(queued.error());
 }
 
-Status Pipeline::status() const {
-  std::shared_lock lock(impl_->mutex);
+Status Pipeline::Impl::local_status() const {
+  std::shared_lock lock(mutex);
   Status status;
   // Sources first: if one has ended, the counts below include all of its records.
-  for (const auto& [id, reader] : impl_->readers) status.sources.push_back(reader->status());
-  status.sources.insert(status.sources.end(), impl_->waiting_sources.begin(), impl_->waiting_sources.end());
-  status.sources.insert(status.sources.end(), impl_->paused_sources.begin(), impl_->paused_sources.end());
-  for (const auto& [id, running] : impl_->flows) {
+  for (const auto& [id, reader] : readers) status.sources.push_back(reader->status());
+  status.sources.insert(status.sources.end(), waiting_sources.begin(), waiting_sources.end());
+  status.sources.insert(status.sources.end(), paused_sources.begin(), paused_sources.end());
+  for (const auto& [id, running] : flows) {
     const auto action = running->flow.row().action;
     for (const auto& cursor : running->flow.cursors()) {
       auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display, cursor.identity.label, cursor.parked});
       destination.counts = cursor.counts;
       destination.paused = cursor.paused;
-      if (const auto sender = impl_->senders.find(cursor.id); sender != impl_->senders.end()) sender->second->describe(destination);
+      const auto sender = senders.find(cursor.id);
+      if (sender == senders.end()) continue;
+      sender->second->describe(destination);
+      destination.owner = environment.cluster.name;
     }
   }
-  for (const auto& [action, running] : impl_->configured) status.quotas.push_back(running->flow.quota());
+  for (const auto& [action, running] : configured) status.quotas.push_back(running->flow.quota());
   return status;
 }
 
+bool Pipeline::is_shared() const { return impl_->supervisor != nullptr; }
+
+Result<void> Pipeline::refresh() { return impl_->supervisor ? impl_->supervisor->refresh() : core::ok(); }
+
+Status Pipeline::status() const { return impl_->supervisor ? impl_->supervisor->status() : impl_->local_status(); }
+
 core::Account Pipeline::account() const {
+  std::shared_lock lock(impl_->mutex);
   core::Account account{"journal-" + impl_->epoch, {}};
+  lock.unlock();
   for (const auto& cursor : impl_->all_cursors()) {
     const auto& counts = cursor.counts;
     core::LedgerLine line{

@@ -22,7 +22,7 @@ namespace flexi::pipeline {
 /// Lifetime/threads: any thread. Every call may block, except publish(), status() and account(). The environment outlives it
 class Pipeline {
  public:
-  /// Loads the stored flows. Nothing runs before configure().
+  /// Loads the stored flows. Nothing runs before configure(). A shared journal may be unavailable: the flows then start once it is back.
   static core::Result<std::unique_ptr<Pipeline>> open(Environment environment);
   ~Pipeline();
 
@@ -39,6 +39,9 @@ class Pipeline {
   /// Accepts a caller's message. `done` is called once, on any thread: after the commit, or for Ack::stored after the first attempt.
   void publish(core::Request request, const core::CallContext& context, RequestTarget::Done done);
 
+  bool is_shared() const;
+  /// In a cluster, reads what other processes have committed, which otherwise shows within a fraction of a second.
+  core::Result<void> refresh();
   Status status() const;
   core::Account account() const;
   /// One for each destination of each message with this id.
@@ -83,6 +86,7 @@ class Pipeline {
 
  private:
   struct Impl;
+  friend class Supervisor;
   explicit Pipeline(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };

@@ -13,6 +13,7 @@
 #include "pipeline/reconcile.hpp"
 #include "pipeline/sender.hpp"
 #include "pipeline/source_reader.hpp"
+#include "pipeline/supervisor.hpp"
 
 namespace flexi::pipeline {
 
@@ -23,19 +24,43 @@ struct RunningFlow {
   Writer writer;
 };
 
+SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason);
+
 struct Pipeline::Impl {
   explicit Impl(Environment given) : environment(given), metrics(environment.metrics) {}
 
-  Flow& flow(core::RowId id) const;
+  struct ConfiguredSource {
+    core::RowId id, flow;
+    std::string action;
+    SourceSpec spec;
+  };
+  struct ConfiguredDestination {
+    core::RowId id, flow;
+    DestinationSpec spec;
+  };
+
+  RunningFlow& running(core::RowId id) const;
+  Flow& flow(core::RowId id) const { return running(id).flow; }
+  std::vector<RunningFlow*> all_flows() const;
+  /// As Flow::apply(), for all flows. It adds those that are new.
+  void apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed);
+  core::Result<void> commit(const core::Transaction& transaction);
+  /// As Flow::lock_journal(). @param ids empty: all flows
+  core::Result<std::unique_ptr<core::SharedJournal::Lock>> lock_journal(const std::vector<core::RowId>& ids);
+  /// Of the tasks of this process.
+  Status local_status() const;
   std::vector<core::CursorRow> all_cursors() const;
 
   // These require `administration`.
   core::Result<std::vector<std::string>> configure(std::vector<FlowSpec> wanted, const SourceChoices& choices);
-  void apply(const core::Transaction& changes);
   void stop_readers_missing_from(const std::vector<FlowSpec>& wanted);
-  void configure_writers(const Reconciliation& plan);
+  /// @param locked the flows whose write locks are held
+  void configure_writers(const Reconciliation& plan, const std::vector<RunningFlow*>& locked);
   void start_tasks(const Reconciliation& plan);
   void remove_sender(core::RowId cursor);
+  void retry_locally(core::RowId endpoint);
+  /// Its own row, and those of the same source on other hosts.
+  core::Result<std::vector<core::RowId>> rows_of(const ConfiguredSource& source) const;
   struct Evacuation;
   core::Result<Moved> evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how, const core::CallContext& context);
   /// Stops these sources, commits what `change` then makes, and starts those that may run.
@@ -50,24 +75,22 @@ struct Pipeline::Impl {
 
   const Environment environment;
   FlowMetrics metrics;
-  std::string epoch;
 
   std::mutex administration;  ///< serialises configuration and operators' commands; taken before any write lock
   std::vector<FlowSpec> specs;
   bool reading = false, stopped = false;
 
-  mutable std::shared_mutex mutex;  ///< the remaining members change only under this and `administration`
+  mutable std::shared_mutex mutex;  ///< the remaining members change only under this and, except for `flows`, `administration`
+  std::string epoch;
   std::map<core::RowId, std::unique_ptr<RunningFlow>> flows;
   std::map<std::string, RunningFlow*, std::less<>> configured;
   std::map<core::RowId, std::unique_ptr<Sender>> senders;
   std::map<core::RowId, std::unique_ptr<SourceReader>> readers;
-  struct ConfiguredSource {
-    core::RowId id;
-    std::string action;
-    SourceSpec spec;
-  };
+  std::vector<ConfiguredDestination> destinations;
   std::vector<ConfiguredSource> sources;  ///< running or paused
   std::vector<SourceStatus> waiting_sources, paused_sources;
+
+  std::unique_ptr<Supervisor> supervisor;  ///< starts and stops the tasks in a cluster; null otherwise
 };
 
 }  // namespace flexi::pipeline

@@ -31,7 +31,8 @@ Receipt::State state_of(Outcome outcome) {
   }
 }
 
-Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, core::Offset offset) {
+Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, const core::KeyRow& key) {
+  const auto offset = key.offset;
   if (flow.waiters().is_abandoned(offset)) return Receipt{.state = Receipt::State::discarded};
   FLEXI_TRY(const auto delivery, flow.environment().journal.find_delivery(flow.id(), cursor.id, offset));
   if (delivery) {
@@ -40,6 +41,7 @@ Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, core:
   }
   const auto progress = Progress::decode(cursor.progress);
   if (!progress.is_unfinished(offset)) return Receipt{};
+  if (key.expires_at == core::KeyRow::kAbandoned) return Receipt{.state = Receipt::State::discarded};
   Receipt receipt{.state = Receipt::State::queued};
   if (const auto* pending = progress.find(offset)) {
     receipt.attempts = static_cast<unsigned>(pending->failures.attempts);
@@ -77,7 +79,7 @@ Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view 
     const auto is_addressed = [&cursor](auto& key) { return std::count(key.targets.begin(), key.targets.end(), cursor.id) > 0; };
     const auto newest = std::find_if(occurrences.rbegin(), occurrences.rend(), is_addressed);
     if (newest == occurrences.rend()) continue;
-    FLEXI_TRY(auto receipt, journal_receipt(flow, cursor, newest->offset));
+    FLEXI_TRY(auto receipt, journal_receipt(flow, cursor, *newest));
     if (receipt.state != Receipt::State::unknown) by_cursor[cursor.id] = {cursor.id, std::move(receipt), &*newest};
   }
   // Read last: a sender may set the record aside at any moment, while only the holder of the write lock releases it.
@@ -111,7 +113,8 @@ Message copy_message(std::string action, const core::Entry& entry, std::size_t m
 
 Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans, Detail detail) {
   const std::string_view text = id.str();
-  const auto lock = flow.lock_writes();
+  const auto writes = flow.lock_writes();
+  FLEXI_TRY(const auto lock, flow.lock_journal());
   FLEXI_TRY(auto occurrences, flow.environment().journal.find_keys(flow.id(), {&text, 1}));
   if (const auto position = core::PositionId::parse(text)) {
     FLEXI_TRY(add_scanned_occurrences(flow, *position, spans, occurrences));

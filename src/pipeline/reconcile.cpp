@@ -30,10 +30,17 @@ bool answers_to(const EndpointIdentity& stored, const std::string& text) {
   return !text.empty() && (text == stored.name || text == stored.address || text == stored.display || text == stored.plain_display || text == stored.label);
 }
 
+/// Each host has its own position in its own files.
+bool is_on_same_host(const SourceSpec& spec, const core::SourceRow& row) {
+  return spec.identity.host.empty() || row.identity.host.empty() || spec.identity.host == row.identity.host;
+}
+/// A destination has one cursor, wherever it is.
+bool is_on_same_host(const DestinationSpec&, const core::CursorRow&) { return true; }
+
 class Reconciler {
  public:
-  Reconciler(core::Journal& journal, core::Journal::Snapshot stored, const SourceChoices& choices)
-      : journal_(journal), stored_(std::move(stored)), choices_(choices) {
+  Reconciler(core::Journal& journal, core::Journal::Snapshot stored, const SourceChoices& choices, const OtherProcesses& others)
+      : journal_(journal), stored_(std::move(stored)), choices_(choices), others_(others) {
     for (const auto& row : stored_.flows) last_id_ = std::max(last_id_, row.id);
     for (const auto& row : stored_.cursors) last_id_ = std::max(last_id_, row.id);
     for (const auto& row : stored_.sources) last_id_ = std::max(last_id_, row.id);
@@ -87,7 +94,7 @@ class Reconciler {
   void claim(const std::vector<Spec>& specs, const std::vector<Row>& rows, std::vector<const Row*>& matches, auto fits) {
     for (std::size_t i = 0; i < specs.size(); ++i)
       for (auto row = rows.rbegin(); !matches[i] && row != rows.rend(); ++row)
-        if (!claimed_.contains(row->id) && fits(specs[i], *row)) matches[i] = &*row, claimed_.insert(row->id);
+        if (!claimed_.contains(row->id) && is_on_same_host(specs[i], *row) && fits(specs[i], *row)) matches[i] = &*row, claimed_.insert(row->id);
   }
 
   template <class Spec, class Row>
@@ -122,8 +129,10 @@ class Reconciler {
 
     std::vector<core::RowId> cursors;
     for (std::size_t i = 0; i < destinations.size(); ++i) {
-      const auto& identity = destinations[i].identity;
+      auto identity = destinations[i].identity;
       const auto* row = matches[i];
+      // A file stays on the host that began it.
+      if (row && row->identity.address == identity.address && !row->identity.host.empty() && !identity.host.empty()) identity.host = row->identity.host;
       cursors.push_back(row ? row->id : ++last_id_);
       if (!row || row->parked || row->identity != identity)
         result_.changes.cursors.push_back({cursors.back(), flow.id, identity, false, Progress{.next = flow.end}.encode()});
@@ -171,7 +180,7 @@ class Reconciler {
                         .identity = identity,
                         .first_action = owner,
                         .first_display = identity.plain_display,
-                        .id_seed = owner + "\n" + identity.address,
+                        .id_seed = owner + "\n" + identity.address + (identity.host.empty() ? "" : "\n" + identity.host),
                         .reader = spec.reader(owner),
                         .checkpoint = spec.first_checkpoint};
     for (const auto& name : {action.action, action.renamed_from}) {
@@ -187,7 +196,7 @@ class Reconciler {
     const auto command = "`flexiconnect sources resume " + shell_quoted(identity.label);
     std::string labels, commands;
     for (const auto& row : stored_.sources) {
-      if (claimed_.contains(row.id) || row.retired || row.identity.kind != identity.kind) continue;
+      if (claimed_.contains(row.id) || row.retired || row.identity.kind != identity.kind || is_on_other_host(row)) continue;
       awaited_.insert(row.id);
       labels += (labels.empty() ? "" : ", ") + row.identity.label;
       commands += (commands.empty() ? "" : " or ") + command + " --from " + shell_quoted(row.identity.label) + "`";
@@ -198,9 +207,13 @@ class Reconciler {
            command + " --fresh`";
   }
 
+  bool is_on_other_host(const core::SourceRow& row) const { return !row.identity.host.empty() && row.identity.host != others_.own_host; }
+
   void retire_unclaimed() {
+    claimed_.insert(others_.configured.begin(), others_.configured.end());
     for (const auto& row : stored_.sources)
-      if (!claimed_.contains(row.id) && !awaited_.contains(row.id) && !row.retired) result_.changes.sources.emplace_back(row).retired = true;
+      if (!claimed_.contains(row.id) && !awaited_.contains(row.id) && !row.retired && !is_on_other_host(row))
+        result_.changes.sources.emplace_back(row).retired = true;
     for (const auto& row : stored_.cursors) {
       if (claimed_.contains(row.id)) continue;
       if (!row.parked) result_.changes.cursors.emplace_back(row).parked = true;
@@ -214,6 +227,7 @@ class Reconciler {
   core::Journal& journal_;
   core::Journal::Snapshot stored_;
   const SourceChoices& choices_;
+  const OtherProcesses& others_;
   std::set<std::string> configured_;
   std::set<core::RowId> claimed_, awaited_;
   core::RowId last_id_ = 0;
@@ -222,9 +236,9 @@ class Reconciler {
 
 }  // namespace
 
-Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices) {
+Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices, const OtherProcesses& others) {
   FLEXI_TRY(auto stored, journal.load());
-  return Reconciler(journal, std::move(stored), choices).run(specs);
+  return Reconciler(journal, std::move(stored), choices, others).run(specs);
 }
 
 }  // namespace flexi::pipeline

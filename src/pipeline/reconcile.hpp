@@ -4,6 +4,7 @@
 // Decides which stored state belongs to which configured action, source and destination.
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,12 @@ struct Reconciliation {
 /// An operator's decisions: the label of a waiting source, and that of the source it continues, or "" to start afresh.
 using SourceChoices = std::map<std::string, std::string>;
 
-core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices);
+/// What the other processes of a cluster have, which is neither parked nor retired.
+struct OtherProcesses {
+  std::set<core::RowId> configured{};
+  std::string own_host{};  ///< sources that belong to any other host are theirs too
+};
+
+core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices, const OtherProcesses& others);
 
 }  // namespace flexi::pipeline

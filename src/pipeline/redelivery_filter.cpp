@@ -11,8 +11,10 @@ constexpr std::size_t kIdsOfThisRun = core::Intake::kMaxUnacknowledged, kIdsOfEa
 
 }  // namespace
 
-RedeliveryFilter::RedeliveryFilter(core::RowId source, std::vector<core::SeenRow> rows) : open_{.source = source} {
+RedeliveryFilter::RedeliveryFilter(core::RowId source, std::int64_t slot, std::vector<core::SeenRow> rows)
+    : open_{.source = source, .serial = slot << core::SeenRow::kSlotShift} {
   for (auto& row : rows) {
+    if (row.serial >> core::SeenRow::kSlotShift != slot) continue;
     for (const auto& id : row.ids) ++occurrences_[id];
     open_.serial = row.serial + 1;
     earlier_ids_ += row.ids.size();

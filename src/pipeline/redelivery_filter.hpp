@@ -18,8 +18,8 @@ namespace flexi::pipeline {
 /// Lifetime/threads: the source's thread
 class RedeliveryFilter {
  public:
-  /// @param rows in ascending order of serial
-  RedeliveryFilter(core::RowId source, std::vector<core::SeenRow> rows);
+  /// @param rows in ascending order of serial; those of other slots are ignored
+  RedeliveryFilter(core::RowId source, std::int64_t slot, std::vector<core::SeenRow> rows);
 
   /// Forgets the ids that were added since the last take_changes(), and begins a new run.
   void begin_run();

@@ -85,6 +85,7 @@ class RereadFilter {
 
 Result<void> append_copies(Flow& flow, const core::Batch& records, core::RowId to, bool new_ids) {
   const auto writes = flow.lock_writes();
+  FLEXI_TRY(const auto lock, flow.lock_journal());
   core::Transaction transaction;
   Appender appender(flow, transaction);
   const auto base = new_ids ? flow.environment().scheduler.random() : 0;

@@ -87,6 +87,7 @@ Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp 
 
 Result<bool> Trimmer::trim(const Retention& retention) {
   const auto& environment = flow_.environment();
+  FLEXI_TRY(auto lock, flow_.lock_journal());
   const auto now = environment.scheduler.now();
   core::Transaction transaction;
   std::vector<Range> empty;
@@ -105,6 +106,7 @@ Result<bool> Trimmer::trim(const Retention& retention) {
   if (!transaction.trimmed.empty() || !transaction.released.empty() || !transaction.expired_attempts.empty()) {
     FLEXI_TRY(flow_.commit(transaction));
   }
+  lock.reset();
   FLEXI_TRY(const bool more_keys, purge(empty, now));
   return more_batches || more_keys || transaction.released.size() >= kMaxTrimmedRows;
 }

@@ -28,7 +28,7 @@ Result<Timestamp> Sender::send_batch() {
   }
   const auto count = std::min(limit, window_.items().size());
   FLEXI_TRY(arm(count, window_.items()[count - 1].offset));
-  deliver_batch(count);
+  if (may_send()) deliver_batch(count);  // the process may have been stalled since the last check
   if (guard_.disarm()) commit_at_ = Scheduler::kAgain;
   return Scheduler::kAgain;
 }
@@ -93,7 +93,7 @@ void Sender::back_off(core::Error error) {
   const auto fault = error.sent == core::Sent::maybe ? Fault::maybe_record : Fault::destination;
   if (error.kind != core::ErrorKind::deadline_exceeded) error.kind = core::ErrorKind::unavailable;  // a refused login is not the caller's login
   report_health(&error);
-  const bool has_waiters = flow_.waiters().size() > 0;
+  const bool has_waiters = lease_ || flow_.waiters().size() > 0;
   bool is_oldest = true;
   for (auto& item : window_.items()) {
     if (item.outcome != Outcome::pending) continue;

@@ -52,6 +52,7 @@ Result<Timestamp> Sender::send_requests() {
   const auto selected = select_requests(std::min(request_allowance(next) * std::max<std::size_t>(batch, 1), guard_.max_records()), next);
   if (selected.empty()) return next;
   FLEXI_TRY(arm(selected.size(), selected.back()));
+  if (!may_send()) return Scheduler::kAgain;
   if (batch > 0) send_lines(selected);
   for (const auto offset : batch > 0 ? std::span<const core::Offset>() : selected)
     if (auto request = prepare_request(window_.at(offset))) send_request(std::move(*request), {offset});

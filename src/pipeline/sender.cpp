@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "pipeline/stored_replies.hpp"
 #include "runtime/async/completion.hpp"
 
 namespace flexi::pipeline {
@@ -14,12 +15,14 @@ namespace {
 
 /// Failed attempts alone are saved at most this often, because an outage produces thousands.
 constexpr std::chrono::milliseconds kFailureCommitInterval{500};
+constexpr std::chrono::milliseconds kLeaseCheckInterval{100};
 
 }  // namespace
 
-Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer)
-    : flow_(flow), environment_(flow.environment()), metrics_(metrics), cursor_(cursor), writer_(std::move(writer)), window_(flow, cursor),
-      guard_(window_.progress().crash, environment_.limits.delivery_limit), task_(environment_.scheduler.create_task("sender", [this] { return step(); })) {
+Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease)
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), cursor_(cursor), writer_(std::move(writer)), lease_(std::move(lease)),
+      window_(flow, cursor), guard_(window_.progress().crash, environment_.limits.delivery_limit),
+      task_(environment_.scheduler.create_task("sender", [this] { return step(); })) {
   flow_.subscribe(cursor_, task_);
 }
 
@@ -37,6 +40,11 @@ void Sender::set_destination(std::optional<DestinationSpec> destination) {
     destination_changed_ = true;
   }
   task_->wake();
+}
+
+bool Sender::is_idle() const {
+  std::lock_guard lock(mutex_);
+  return !has_destination_ && !next_destination_ && in_flight_ == 0;
 }
 
 void Sender::retry_now() {
@@ -58,6 +66,7 @@ void Sender::describe(DestinationStatus& status) const {
 }
 
 Timestamp Sender::step() {
+  if (lease_ && lease_->is_forfeited()) return Scheduler::kWhenWoken;
   const auto next = work();
   if (next) return std::min(next.value(), commit_at_);
   const auto& error = next.error();
@@ -80,6 +89,7 @@ Result<Timestamp> Sender::work() {
     FLEXI_TRY(fill_window(1, 1, Window::Storage::copied));  // for the age of the backlog
     return Scheduler::kWhenWoken;
   }
+  if (!may_send()) return environment_.scheduler.now() + kLeaseCheckInterval;
   return destination_->ordered ? send_batch() : send_requests();
 }
 
@@ -89,6 +99,7 @@ void Sender::adopt_destination() {
   const auto former = std::exchange(destination_, std::exchange(next_destination_, {}));
   const bool same = former && destination_ && former->ordered == destination_->ordered && former->requests == destination_->requests;
   if (!same) failure_.clear();
+  has_destination_ = destination_.has_value();
   lock.unlock();
 
   const auto flow = flow_.row();
@@ -110,13 +121,22 @@ void Sender::end_back_off() {
 }
 
 Result<void> Sender::commit() {
+  if (lease_ && lease_->is_forfeited()) return core::conflict("this process no longer owns the destination");
   core::Transaction transaction;
   window_.stage(transaction);
   auto& counts = transaction.change(cursor_).added;
   counts.redelivered = redelivered_;
   transaction.attempts = attempts_;
   if (!pause_.empty()) transaction.pauses.push_back({cursor_, pause_});
-  FLEXI_TRY(flow_.commit(transaction));
+  if (lease_) {
+    transaction.fences.push_back(lease_->row());
+    for (const auto& [offset, result] : for_waiters_)
+      if (window_.at(offset).entry().expires_at != Timestamp{}) store_reply(transaction, offset, result);
+  }
+  if (const auto committed = flow_.commit(transaction); !committed) {
+    if (lease_ && forfeits_lease(committed.error())) lease_->forfeit();
+    return committed;
+  }
   window_.committed();
   attempts_.clear(), pause_.clear();
   metrics_.count(transaction, flow_);
@@ -168,9 +188,19 @@ bool Sender::withhold(Item& item, const core::Entry& entry) {
 bool Sender::abandon(const Item& item, const core::Entry& entry, Timestamp time) {
   if (entry.expires_at == Timestamp{} || entry.expires_at > time) return false;
   const auto writes = flow_.lock_writes();
-  const auto keys = environment_.journal.find_keys(flow_.id(), {&entry.text_id, 1});
-  const auto is_wanted = [&](const core::KeyRow& key) { return key.offset == item.offset && (key.expires_at == Timestamp{} || key.expires_at > time); };
-  if (!keys || std::any_of(keys.value().begin(), keys.value().end(), is_wanted)) return false;
+  const auto lock = flow_.lock_journal();
+  if (!lock) return false;
+  auto keys = environment_.journal.find_keys(flow_.id(), {&entry.text_id, 1});
+  if (!keys) return false;
+  std::erase_if(keys.value(), [&item](auto& key) { return key.offset != item.offset; });
+  if (std::ranges::any_of(keys.value(), [time](auto& key) { return key.expires_at == Timestamp{} || key.expires_at > time; })) return false;
+  if (lease_) {
+    // Callers of other processes see only the journal.
+    for (auto& key : keys.value()) key.expires_at = core::KeyRow::kAbandoned;
+    const auto marked = flow_.commit({.keys = std::move(keys).value(), .fences = {lease_->row()}});
+    if (!marked && marked.error().sent != core::Sent::maybe) return false;
+    if (!marked) lease_->forfeit();
+  }
   flow_.waiters().mark_abandoned(item.offset);
   return true;
 }

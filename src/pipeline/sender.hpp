@@ -9,6 +9,7 @@
 
 #include "pipeline/crash_guard.hpp"
 #include "pipeline/flow_metrics.hpp"
+#include "pipeline/lease.hpp"
 #include "pipeline/outgoing_batch.hpp"
 #include "pipeline/window.hpp"
 
@@ -21,12 +22,15 @@ namespace flexi::pipeline {
 class Sender {
  public:
   /// @param writer Delivery::writer
-  Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer);
+  /// @param lease  null outside a cluster
+  Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease);
   ~Sender();
 
   /// Takes effect after the current batch; requests in flight are still awaited. @param destination none: nothing more is sent
   void set_destination(std::optional<DestinationSpec> destination);
   bool has_requests_in_flight() const { return in_flight_ > 0; }
+  /// Whether it has no destination, and is neither delivering nor waiting for an answer.
+  bool is_idle() const;
   /// Ends the back-off and any Retry-After.
   void retry_now();
   /// Fills in what is not in its CursorRow.
@@ -53,6 +57,7 @@ class Sender {
   void adopt_destination();
   void end_back_off();
   core::Result<void> commit();
+  bool may_send() const { return !lease_ || lease_->is_valid(environment_.scheduler.now()); }
   core::Result<void> fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage);
   /// Commits the crash guard's mark, if one is needed.
   core::Result<void> arm(std::size_t records, core::Offset last);
@@ -91,6 +96,7 @@ class Sender {
   FlowMetrics& metrics_;
   const core::RowId cursor_;
   const std::string writer_;
+  const std::shared_ptr<Lease> lease_;
 
   // Used by the task only.
   Window window_;
@@ -119,7 +125,7 @@ class Sender {
 
   mutable std::mutex mutex_;  ///< the members down to `task_`
   std::optional<DestinationSpec> next_destination_;
-  bool destination_changed_ = false;
+  bool destination_changed_ = false, has_destination_ = false;
   std::string failure_, last_error_;
   core::Timestamp last_error_at_{};
   bool failure_outlasts_backlog_ = false;

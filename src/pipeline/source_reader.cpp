@@ -26,10 +26,11 @@ std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return ba
 
 }  // namespace
 
-SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through)
+SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through, std::shared_ptr<Lease> lease)
     : flow_(flow), environment_(flow.environment()), writer_(writer), spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through),
-      reader_name_(row.reader), counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
-                                                                      {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
+      lease_(std::move(lease)), reader_name_(row.reader),
+      counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
+                                            {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
       row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()), status_{flow_row_.action, spec_.identity.display, spec_.identity.label},
       committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_task("source", [this] { return step(); })) {}
 
@@ -97,7 +98,8 @@ Result<void> SourceReader::load() {
   FLEXI_TRY(auto source, spec_.open(row_.reader));
   if (source->redelivers()) {
     FLEXI_TRY(auto seen, environment_.journal.load_seen(row_.id));
-    filter_.emplace(row_.id, std::move(seen));
+    filter_.emplace(row_.id, lease_ ? lease_->row().slot : 0, std::move(seen));
+    if (lease_) group_filter_ = std::make_shared<GroupFilter>(lease_->row());
   }
   if (row_.digest_ids_left > 0) {
     FLEXI_TRY(const auto former, environment_.journal.find_former_source(row_.first_action, row_.first_display));
@@ -190,6 +192,7 @@ bool SourceReader::push(std::string_view checkpoint) {
   row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*batch_), 0);
   pushed_ += batch_->size();
   open_.source = row_;
+  open_.lease = lease_, open_.group = group_filter_;
   if (filter_) open_.seen = filter_->take_changes();
   open_.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
   uncommitted_batches_ += 1;
@@ -221,7 +224,7 @@ std::size_t SourceReader::capacity() const {
 
 bool SourceReader::wait_for_commits(milliseconds timeout, const std::function<bool()>& ready) {
   if (!flow_.wait(timeout, [&] { return stopping_ || ready(); })) return false;
-  return flow_.wait(std::min(timeout, kFinalCommitTimeout), ready);
+  return flow_.wait(std::min(timeout, kFinalCommitTimeout), [&] { return ready() || (lease_ && lease_->is_forfeited()); }) && ready();
 }
 
 bool SourceReader::wait_committed(std::uint64_t count, milliseconds timeout) {
@@ -235,6 +238,11 @@ bool SourceReader::flush(milliseconds timeout) {
 std::string SourceReader::checkpoint() const {
   std::lock_guard lock(mutex_);
   return committed_checkpoint_;
+}
+
+core::Intake::Member SourceReader::member() const {
+  if (!lease_) return Member::only;
+  return lease_->row().slot == 0 ? Member::first : Member::additional;
 }
 
 bool SourceReader::sleep(milliseconds time) {

@@ -17,7 +17,8 @@ namespace flexi::pipeline {
 class SourceReader final : private core::Intake {
  public:
   /// @param write_through FlowSpec::write_through
-  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through);
+  /// @param lease         null outside a cluster
+  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through, std::shared_ptr<Lease> lease);
   ~SourceReader() override { stop(); }
 
   void start() { task_->wake(); }
@@ -37,6 +38,7 @@ class SourceReader final : private core::Intake {
   bool flush(std::chrono::milliseconds timeout) override;
   std::string checkpoint() const override;
   bool needs_dedup_keys() const override { return write_through_ || row_.digest_ids_left > 0; }
+  Member member() const override;
   bool sleep(std::chrono::milliseconds time) override;
   bool stopping() const override { return stopping_ || complete_; }
   void report_connected() override;
@@ -64,6 +66,7 @@ class SourceReader final : private core::Intake {
   const SourceSpec spec_;
   const core::FlowRow flow_row_;
   const bool write_through_;
+  const std::shared_ptr<Lease> lease_;
   const std::string reader_name_;
   runtime::Metrics::Counter counter_;
 
@@ -71,6 +74,7 @@ class SourceReader final : private core::Intake {
   core::SourceRow row_;  ///< as of the last push
   std::unique_ptr<core::Source> source_;
   std::optional<RedeliveryFilter> filter_;
+  std::shared_ptr<GroupFilter> group_filter_;  ///< used by the writer
   std::unordered_map<std::string, core::Timestamp> in_doubt_;  ///< Journal::FormerSource::in_doubt
   std::shared_ptr<core::Batch> batch_;
   SourceBatch open_;  ///< describes batch_

@@ -53,6 +53,8 @@ struct DestinationSpec {
   std::shared_ptr<const Shape> shape{};  ///< null: all records, unchanged
   RetryPolicy retry{};
   RequestPolicy sending{};
+  /// Makes another object like `ordered`, which has not written anything. In a cluster, each lease gets its own. Null: `ordered` keeps no state.
+  std::function<core::Result<std::unique_ptr<core::Destination>>()> reopen{};
 };
 
 struct SourceSpec {
@@ -70,6 +72,7 @@ struct SourceSpec {
   /// What makes it read from the beginning: an empty checkpoint, or a new reader name as well.
   enum class Reset { impossible, checkpoint, reader } reset = Reset::impossible;
   std::function<std::string(const std::string& checkpoint, const std::string& reader)> describe_position{};
+  bool has_group = false;  ///< its server divides the records among several readers, so every process of a cluster runs one
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

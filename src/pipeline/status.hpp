@@ -22,6 +22,7 @@ struct SourceStatus {
   std::uint64_t done = 0, total = 0;  ///< Intake::report_progress()
   std::optional<std::uint64_t> lag{};  ///< unread records, if known
   std::string position{};
+  std::string owner{};  ///< in a cluster, the processes that read it
 };
 
 struct DestinationStatus {
@@ -34,6 +35,8 @@ struct DestinationStatus {
   std::string paused{};      ///< why
   std::string last_error{};  ///< since the process started
   core::Timestamp last_error_at{}, held_until{};  ///< the latter by Retry-After
+  std::string owner{};                            ///< in a cluster, the process that delivers to it
+  bool is_remote = false;                         ///< that is another process, whose figures these are
 };
 
 struct QuotaStatus {
@@ -42,10 +45,18 @@ struct QuotaStatus {
   bool full = false;  ///< sources are paused and callers are refused
 };
 
+struct NodeStatus {
+  std::string name;
+  bool is_self = false, expired = false;
+  std::int64_t leases = 0;
+};
+
 struct Status {
   std::vector<SourceStatus> sources{};
   std::vector<DestinationStatus> destinations{};  ///< includes former destinations, whose backlog may be empty
   std::vector<QuotaStatus> quotas{};
+  std::vector<NodeStatus> nodes{};  ///< of a cluster
+  std::string outage{};             ///< why its journal cannot be used
 };
 
 }  // namespace flexi::pipeline

@@ -37,6 +37,13 @@ std::size_t Waiters::size() const {
   return waiting_.size();
 }
 
+std::vector<core::Offset> Waiters::offsets() const {
+  std::lock_guard lock(mutex_);
+  std::vector<core::Offset> all;
+  for (const auto& [offset, waiter] : waiting_) all.push_back(offset);
+  return all;
+}
+
 void Waiters::mark_abandoned(core::Offset offset) {
   std::lock_guard lock(mutex_);
   abandoned_.insert(offset);

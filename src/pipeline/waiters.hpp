@@ -21,6 +21,8 @@ class Waiters {
   /// Answers those whose deadline is not after `now` with deadline_exceeded.
   void expire(core::Timestamp now);
   std::size_t size() const;
+  /// In ascending order.
+  std::vector<core::Offset> offsets() const;
 
   /// A sender has decided to drop this record, so a caller who repeats its id must not rely on it. answer() clears the mark.
   void mark_abandoned(core::Offset offset);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "pipeline/progress.hpp"
+#include "pipeline/stored_replies.hpp"
 
 namespace flexi::pipeline {
 
@@ -16,6 +17,8 @@ constexpr std::chrono::seconds kMaintenanceInterval{1}, kIdleTrimInterval{60};
 /// Trimming after this many new bytes lets the database reuse its pages instead of growing.
 constexpr std::int64_t kTrimAfterBytes = 4 << 20;
 constexpr std::size_t kMaxReleased = 1024;
+/// For records that other processes have delayed.
+constexpr std::chrono::milliseconds kDelayedCheckInterval{250};
 
 core::Error try_later(std::string message) {
   auto error = core::overloaded(std::move(message));
@@ -39,14 +42,21 @@ void prepend(std::deque<T>& queue, std::deque<T>& older) {
 }  // namespace
 
 Writer::Writer(Flow& flow, FlowMetrics& metrics)
-    : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow),
-      task_(environment_.scheduler.create_task("flow writer", [this] { return step(); })) {}
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow), maintains_(!environment_.shared),
+      task_(environment_.scheduler.create_task("flow writer", [this] { return step(); })) {
+  flow_.subscribe_writer(task_);
+}
 
 void Writer::configure(Retention retention, WriteThrough::Queues queues) {
   retention_ = retention;
   write_through_.set_queues(std::move(queues));
   next_delayed_ = trimmed_at_ = {};
   task_->wake();
+}
+
+void Writer::set_maintainer(bool maintains, std::chrono::milliseconds idle_interval) {
+  idle_interval_ = idle_interval;
+  if (!maintains_.exchange(maintains) && maintains) task_->wake();
 }
 
 void Writer::push(SourceBatch batch) {
@@ -105,7 +115,7 @@ void Writer::stop() {
   const auto writes = flow_.lock_writes();
   while (!callers_.empty()) (void)commit_waiting();  // a failure is the callers' answer
   flow_.waiters().expire(Timestamp::max());
-  for (Result<bool> more = retention_ && retention_->age.count() == 0; more && more.value();) more = trimmer_.trim(*retention_);
+  for (Result<bool> more = maintains_ && retention_ && retention_->age.count() == 0; more && more.value();) more = trimmer_.trim(*retention_);
 }
 
 Timestamp Writer::step() {
@@ -116,7 +126,7 @@ Timestamp Writer::step() {
   if (auto maintained = maintain(now); done && !maintained) done = maintained.error();
   if (done) {
     failures_ = 0;
-    return std::min(next_delayed_, next_maintenance_);
+    return maintains_ ? std::min(next_delayed_, next_maintenance_) : next_maintenance_;
   }
   environment_.log.write(failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "records cannot be saved",
                          {{"action", flow_.row().action}, {"because", done.error().message}, {"detail", done.error().detail}});
@@ -130,7 +140,13 @@ Result<void> Writer::commit_waiting() {
   auto callers = std::exchange(callers_, {});
   lock.unlock();
 
-  const auto committed = commit(batches, callers);
+  drop_unleased(batches);
+  auto committed = batches.empty() && callers.empty() ? core::ok() : commit(batches, callers);
+  if (!committed && environment_.shared && !batches.empty() && forfeits_lease(committed.error())) {
+    for (const auto& batch : batches) batch.lease->forfeit();
+    drop_unleased(batches);
+    if (committed.error().kind == core::ErrorKind::conflict) committed = core::ok();  // the callers are not at fault, and go with the next commit
+  }
   while (!committed && !callers.empty())
     if (const auto done = take_first(callers)) done(committed.error());
   flow_.notify();
@@ -142,8 +158,23 @@ Result<void> Writer::commit_waiting() {
   return committed;
 }
 
+/// Their sources have not been acknowledged, so the next holder reads them again.
+void Writer::drop_unleased(std::deque<SourceBatch>& batches) {
+  if (!environment_.shared) return;
+  const auto now = environment_.scheduler.now();
+  for (const auto& batch : batches)
+    if (!batch.lease->is_valid(now)) batch.lease->forfeit();
+  // A lease may be forfeited at any moment, and no batch may outlive an earlier one of its source.
+  std::erase_if(batches, [this](const SourceBatch& batch) {
+    if (!batch.lease->is_forfeited()) return false;
+    flow_.reserve(-std::ssize(*batch.batch), -std::ssize(batch.batch->bytes()));
+    return true;
+  });
+}
+
 /// Removes what it has committed from both queues.
 Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerMessage>& callers) {
+  FLEXI_TRY(const auto lock, flow_.lock_journal());
   core::Transaction transaction;
   Appender appender(flow_, transaction);
   Admission admission(flow_, transaction, appender, write_through_.enabled());
@@ -162,13 +193,14 @@ Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerM
   for (const auto& batch : appender.finish()) {
     FLEXI_TRY(write_through_.publish(batch, flow_.row().action, transaction));
   }
-  FLEXI_TRY(environment_.journal.commit(transaction));
+  FLEXI_TRY(const auto changed, environment_.commit(transaction));
   write_through_.committed();
 
   // Waiters are registered before apply() shows their records to the senders.
   for (std::size_t i = 0; i < verdicts.size(); ++i)
     if (verdicts[i].awaited) register_waiter(callers[i], verdicts[i]);
-  flow_.apply(transaction);
+  flow_.apply(transaction, changed);
+  followed_version_ = 0;  // a poll may have shown the outcome before its waiter was registered
   metrics_.count(transaction, flow_);
   for (const auto& row : transaction.held)
     if (row.state == core::HeldRow::State::delayed) next_delayed_ = std::min(next_delayed_, row.at);
@@ -208,6 +240,8 @@ RequestTarget::Done Writer::take_first(std::deque<CallerMessage>& callers) {
 }
 
 Result<void> Writer::release_delayed(Timestamp now) {
+  if (std::ranges::all_of(flow_.cursors(), [](auto& cursor) { return cursor.counts.delayed == 0; })) return next_delayed_ = Timestamp::max(), core::ok();
+  FLEXI_TRY(const auto lock, flow_.lock_journal());
   core::Transaction transaction;
   Appender appender(flow_, transaction);
   auto next = Timestamp::max();
@@ -232,19 +266,34 @@ Result<void> Writer::release_delayed(Timestamp now) {
   return core::ok();
 }
 
+Result<void> Writer::follow_cluster(Timestamp now) {
+  const auto version = flow_.version();
+  if (version == followed_version_) return core::ok();
+  next_delayed_ = std::min(next_delayed_, now + kDelayedCheckInterval);
+  FLEXI_TRY(answer_finished_waiters(flow_));
+  followed_version_ = version;
+  return core::ok();
+}
+
 Result<void> Writer::maintain(Timestamp now) {
   if (now >= next_maintenance_ || untrimmed_bytes_ >= kTrimAfterBytes) {
     next_maintenance_ = now + kMaintenanceInterval;
     untrimmed_bytes_ = 0;
     flow_.waiters().expire(now);
-    const auto version = flow_.version();
-    if (retention_ && (version != trimmed_version_ || now - trimmed_at_ >= std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval))) {
-      FLEXI_TRY(const bool more, trimmer_.trim(*retention_));
-      if (more) next_maintenance_ = now;
-      else trimmed_version_ = version, trimmed_at_ = now;
+    if (maintains_ && retention_ && flow_.row().end > 0) {
+      const auto version = flow_.version();
+      const auto idle_interval = std::max(std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval), idle_interval_.load());
+      if (version != trimmed_version_ || now - trimmed_at_ >= idle_interval) {
+        FLEXI_TRY(const bool more, trimmer_.trim(*retention_));
+        if (more) next_maintenance_ = now;
+        else trimmed_version_ = version, trimmed_at_ = now;
+      }
     }
   }
-  return now >= next_delayed_ ? release_delayed(now) : core::ok();
+  if (environment_.shared) {
+    FLEXI_TRY(follow_cluster(now));
+  }
+  return maintains_ && now >= next_delayed_ ? release_delayed(now) : core::ok();
 }
 
 }  // namespace flexi::pipeline

@@ -18,10 +18,14 @@ namespace flexi::pipeline {
 class Writer {
  public:
   Writer(Flow& flow, FlowMetrics& metrics);
+  ~Writer() { task_->stop(); }
 
   /// Starts it, or changes its settings. Requires the flow's write lock.
   void configure(Retention retention, WriteThrough::Queues queues);
-  /// The batch is committed after all earlier ones, and retried until that succeeds.
+  /// In a cluster, one process releases a flow's delayed records and trims it.
+  /// @param idle_interval the least time between two attempts to trim while nothing changes
+  void set_maintainer(bool maintains, std::chrono::milliseconds idle_interval);
+  /// The batch is committed after all earlier ones, and retried until that succeeds or its lease is forfeited.
   void push(SourceBatch batch);
   /// @return overloaded if a limit is reached; `message.done` is then not called
   core::Result<void> publish(CallerMessage message);
@@ -37,11 +41,14 @@ class Writer {
   // These require the flow's write lock.
   core::Result<void> commit_waiting();
   core::Result<void> commit(std::deque<SourceBatch>& batches, std::deque<CallerMessage>& callers);
+  void drop_unleased(std::deque<SourceBatch>& batches);
   void register_waiter(CallerMessage& message, const Admission::Verdict& verdict);
   /// @return empty if the caller has become a waiter
   RequestTarget::Done take_first(std::deque<CallerMessage>& callers);
   core::Result<void> release_delayed(core::Timestamp now);
   core::Result<void> maintain(core::Timestamp now);
+  /// Takes note of what other processes have committed.
+  core::Result<void> follow_cluster(core::Timestamp now);
 
   Flow& flow_;
   const Environment& environment_;
@@ -52,8 +59,11 @@ class Writer {
   WriteThrough write_through_;
   Trimmer trimmer_;
   core::Timestamp next_delayed_{}, next_maintenance_{}, trimmed_at_{};
-  std::uint64_t trimmed_version_ = 0;
+  std::uint64_t trimmed_version_ = 0, followed_version_ = 0;
   std::int64_t untrimmed_bytes_ = 0, failures_ = 0;
+
+  std::atomic<bool> maintains_;
+  std::atomic<std::chrono::milliseconds> idle_interval_{};
 
   std::mutex mutex_;  ///< the next four members
   std::deque<SourceBatch> batches_;
@@ -61,7 +71,7 @@ class Writer {
   std::int64_t caller_count_ = 0, caller_bytes_ = 0;  ///< including those being committed
   bool stopped_ = false;
 
-  const std::unique_ptr<Scheduler::Task> task_;
+  const std::shared_ptr<Scheduler::Task> task_;
 };
 
 }  // namespace flexi::pipeline

@@ -36,8 +36,15 @@ std::vector<ConnectorRole> roles_of(const Connector& connector) {
     roles.push_back({"source"});
     (void)connector.source(endpoint);
     roles.back().options.push_back({.key = "id", .doc = "The header or top-level JSON field that identifies a message, so that duplicates are dropped"});
+    if (connector.placement == Connector::Placement::group)
+      roles.back().options.push_back({.key = "readers",
+                                      .doc =
+                                          "In a cluster, all (the default): every process reads a share; one: a single process reads, which keeps the order"});
   }
   if (connector.destination) roles.push_back({"destination"}), (void)connector.destination(endpoint);
+  for (auto& role : roles)
+    if (connector.placement == Connector::Placement::host)
+      role.options.push_back({.key = "shared", .doc = "In a cluster, yes: all hosts have this same address, so any one process may use it"});
   for (auto& role : roles)
     for (auto& option : role.options) {
       if (option.value == "\"\"" || option.key == "client_id") option.value.clear();

@@ -35,22 +35,25 @@ std::string age_text(std::int64_t seconds) {
 
 std::string overview_table(const json::array& flows, std::size_t width) {
   if (flows.empty()) return "no flows: add an action with `to` or `from` (docs/guides/flows.md)\n";
-  std::vector<std::vector<std::string>> rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "DETAILS"}};
+  std::vector<std::vector<std::string>> rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "OWNER", "DETAILS"}};
   for (const auto& element : flows) {
     const auto& flow = element.as_object();
     for (const auto& source : list(flow, "sources")) {
       const auto& row = source.as_object();
       const auto lag = row.contains("lag_bytes") ? text(row, "lag_bytes") + " B" : text(row, "lag");
       const auto state = text(flow, "full") == "true" && text(row, "state") == "read" ? "quota full" : text(row, "state");
-      rows.push_back({"from", text(row, "label"), state, rate_text(row), lag, "", "", text(row, row.contains("because") ? "because" : "position")});
+      rows.push_back({"from", text(row, "label"), state, rate_text(row), lag, "", "", text(row, "owner"),
+                      text(row, row.contains("because") ? "because" : "position")});
     }
     for (const auto& destination : list(flow, "destinations")) {
       const auto& row = destination.as_object();
       const auto details = row.contains("because") ? text(row, "because") : row.contains("last_error") ? "last error: " + text(row, "last_error") : "";
       rows.push_back({"to", text(row, "label"), text(row, "state"), rate_text(row), text(row, "pending"),
-                      age_text(row.at("oldest_seconds").to_number<std::int64_t>()), text(row, "dead_letters"), details});
+                      age_text(row.at("oldest_seconds").to_number<std::int64_t>()), text(row, "dead_letters"), text(row, "owner"), details});
     }
   }
+  if (std::all_of(rows.begin() + 1, rows.end(), [](auto& row) { return row.end()[-2].empty(); }))
+    for (auto& row : rows) row.erase(row.end() - 2);  // only a cluster has owners
   return format_table(rows, width);
 }
 

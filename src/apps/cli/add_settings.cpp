@@ -39,6 +39,11 @@ int try_all(const Settings& settings) {
       code = exit_unreachable;
     }
   }
+  if (settings.has_shared_journal()) {
+    const auto probed = stores::journal::probe_shared(settings.journal);
+    if (probed) std::cout << "journal.url: " << probed.value() << "\n";
+    else std::cerr << "journal.url: " << probed.error().message << "\n", code = exit_unreachable;
+  }
   std::cout.flush();
   std::_Exit(code);  // who did not answer is still waited for, on a thread
 }

@@ -41,7 +41,7 @@ std::vector<std::string> held(const Settings& settings, const std::vector<std::s
                 {"mailbox", "caught mails", false},
                 {"sent_mails", "the ledger of sent mails", (there & stores::kSentMails) != 0},
                 {"queue", "the queue and its failed messages", settings.has_rabbitmq()},
-                {"journal", "the journal of sources and destinations", false},
+                {"journal", "the journal of sources and destinations", settings.has_shared_journal()},
                 {"idempotency", "idempotency keys", false}};
   std::vector<std::string> names;
   for (auto& [part, name, elsewhere] : kParts)
@@ -57,6 +57,7 @@ void tell_the_rest(const Settings& settings) {
         std::cerr << "not in it: " << name << ", which are in " << database.kKind.product << ": `flexiconnect export " << what << " FILE`, or "
                   << database.kKind.dump << ", saves them\n";
   });
+  if (settings.has_shared_journal()) std::cerr << "not in it: the journal of flows, which is in PostgreSQL: pg_dump saves it\n";
   if (settings.has_rabbitmq()) std::cerr << "not in it: messages that wait in RabbitMQ or its spool: let them run empty first\n";
 }
 
@@ -103,7 +104,7 @@ int backup_data(const Settings& settings, const std::string& file) {
     return code;
   }
   std::cout << "saved to " << file << std::endl;
-  if (!(settings.elsewhere() & (stores::kUsers | stores::kLogs)) && !settings.has_rabbitmq()) return exit_ok;
+  if (!(settings.elsewhere() & (stores::kUsers | stores::kLogs)) && !settings.has_rabbitmq() && !settings.has_shared_journal()) return exit_ok;
   if (auto parts = parts_of_backup(file)) std::cerr << "in it: " << in_words(held(settings, parts.value())) << "\n";
   tell_the_rest(settings);
   return exit_ok;

@@ -195,6 +195,7 @@ void Settings::describe(runtime::OptionVisitor& v) {
   v.group("smtp", "The SMTP server that mails are sent to", smtp);
   v.group("sent_mails", "Mails that were sent by SMTP", sent_mails);
   v.group("queue", "The embedded queue, which is used without RabbitMQ", queue);
+  v.group("journal", "Sharing the flows among several processes (docs/deployment/cluster.md)", journal);
   v.group("front_end", "The page", front_end);
   v.group("alerts", "Notifications about problems (docs/guides/alerts.md)", alerts);
   v.group("lab", "Comparing the transports (docs/guides/lab.md)", lab);
@@ -219,11 +220,11 @@ runtime::Problems Settings::validate() const {
   if (has_rabbitmq() && broker.max_payload_bytes > amqp.max_body_bytes)
     problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes: RabbitMQ's messages could not carry what was accepted"});
   append_problems(problems, "actions", services::broker::validate(actions));
-  append_problems(problems, "actions", check_endpoints(actions, has_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
+  append_problems(problems, "actions", check_endpoints(actions, flows_use_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
   for (auto& [name, action] : actions) {
     const auto path = "actions." + name + ".hook_max_body_bytes";
     if (action.hook_max_body_bytes > http.max_buffered_bytes) problems.push_back({path, "must be at most http.max_buffered_bytes"});
-    if (has_rabbitmq() && 2 * action.hook_max_body_bytes > amqp.max_body_bytes) problems.push_back({path, "must be at most half of amqp.max_body_bytes"});
+    if (flows_use_rabbitmq() && 2 * action.hook_max_body_bytes > amqp.max_body_bytes) problems.push_back({path, "must be at most half of amqp.max_body_bytes"});
   }
   for (auto& name : added_actions())
     if (actions.contains(name)) problems.push_back({"actions." + name, "is taken: an action of your own needs another name"});
@@ -243,6 +244,7 @@ runtime::Problems Settings::validate() const {
   append_problems(problems, "sent_mails", sent_mails.validate());
   if (mail.delivery == "smtp" && !smtp.configured()) problems.push_back({"mail.delivery", "smtp wants a server: set smtp.host (MAIL_HOST)"});
   append_problems(problems, "queue", queue.validate());
+  append_problems(problems, "journal", journal.validate());
   append_problems(problems, "front_end", front_end.validate());
   append_problems(problems, "lab", lab.validate());
   append_problems(problems, "alerts", alerts.validate());
@@ -406,6 +408,7 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   for (auto& [name, action] : loaded.settings.actions) action.protected_is_set = origins.contains("actions." + name + ".protected");
   append(warnings, doubts);
   append(warnings, endpoint_warnings(loaded.settings.actions));
+  if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);
   // Values that could not be read keep their defaults, so the rest can be judged in the same run.
   for (auto& problem : loaded.settings.validate()) {

@@ -25,6 +25,7 @@
 #include "services/lab/plan.hpp"
 #include "services/logger/logger_service.hpp"
 #include "services/mail/mail_service.hpp"
+#include "stores/journal/postgres_journal.hpp"
 #include "stores/mongo/log_store.hpp"
 #include "stores/postgres/settings.hpp"
 #include "stores/sqlite/idempotency_store.hpp"
@@ -86,6 +87,7 @@ struct Settings : NetworkTransports, Databases {
   mailers::smtp::SmtpOptions smtp{};
   stores::sqlite::SentMailsOptions sent_mails{};
   queues::embedded::QueueOptions queue{};
+  stores::journal::JournalOptions journal{};
   services::frontend::FrontEndOptions front_end{};
   services::lab::LabOptions lab{};
   services::alerts::AlertOptions alerts{};
@@ -119,6 +121,9 @@ struct Settings : NetworkTransports, Databases {
   bool has_postgres() const { return !postgres.dsn.empty(); }
   /// Messages go through RabbitMQ, not through the embedded queue.
   bool has_rabbitmq() const { return !amqp.url.empty(); }
+  bool has_shared_journal() const { return !journal.url.empty(); }
+  /// RabbitMQ's queues hold the messages of flows, in place of a journal.
+  bool flows_use_rabbitmq() const { return has_rabbitmq() && !has_shared_journal(); }
   /// Mails are sent, not caught.
   bool mails_go_by_smtp() const { return mail.delivery == "smtp" || (mail.delivery == "auto" && smtp.configured()); }
   /// The transports of the network that this process listens on.

@@ -132,4 +132,18 @@ runtime::Problems endpoint_warnings(const services::broker::CustomActions& actio
   return warnings;
 }
 
+runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions) {
+  runtime::Problems warnings;
+  for (auto& [name, action] : actions)
+    for (auto& entry : action.from) {
+      const auto endpoint = Endpoint::parse(entry.url);
+      const auto placement = endpoint ? placement_of(endpoint.value()) : endpoint.error();
+      if (placement && placement.value() == connectors::Connector::Placement::any)
+        warnings.push_back({"actions." + name + ".from", "has " + endpoint.value().name +
+                                                             ", which needs a single reader: with several brokers, each reads it and its messages are doubled. "
+                                                             "Run one broker, or set journal.url"});
+    }
+  return warnings;
+}
+
 }  // namespace flexi::apps

@@ -17,5 +17,7 @@ void join_hosts(std::vector<std::string>& urls);
 runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer = Buffer::journal);
 /// Valid addresses whose guarantees are weaker than users may expect.
 runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions);
+/// Sources that every replica of a process would read in full, because no shared journal gives them one owner.
+runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions);
 
 }  // namespace flexi::apps

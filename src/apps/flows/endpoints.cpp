@@ -15,6 +15,7 @@
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/redis/redis.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::apps {
@@ -62,7 +63,25 @@ std::string extract_option(Endpoint& endpoint, std::string_view name) {
   return value;
 }
 
+/// Removes the option that changes it.
+Result<Connector::Placement> extract_placement(Endpoint& endpoint) {
+  using Placement = Connector::Placement;
+  const auto* connector = connector_of(endpoint);
+  if (!connector || connector->placement == Placement::any) return Placement::any;
+  if (connector->placement == Placement::host) {
+    const auto text = extract_option(endpoint, "shared");
+    const auto shared = text.empty() ? false : runtime::parse_switch(text);
+    if (!shared) return endpoint.wrong("option shared must be yes or no");
+    return *shared ? Placement::any : Placement::host;
+  }
+  const auto readers = extract_option(endpoint, "readers");
+  if (!readers.empty() && readers != "one" && readers != "all") return endpoint.wrong("option readers must be one or all");
+  return readers == "one" ? Placement::any : Placement::group;
+}
+
 }  // namespace
+
+Result<Connector::Placement> placement_of(Endpoint endpoint) { return extract_placement(endpoint); }
 
 std::span<const Connector* const> all_connectors() { return kConnectors; }
 
@@ -81,7 +100,12 @@ std::optional<std::string> file_path_of(const std::string& url) {
 
 Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
-  if (auto* connector = connector_of(endpoint); connector && connector->destination) return connector->destination(endpoint);
+  if (auto* connector = connector_of(endpoint); connector && connector->destination) {
+    if (connector->placement == Connector::Placement::host) {
+      FLEXI_TRY(extract_placement(endpoint));
+    }
+    return connector->destination(endpoint);
+  }
   if (core::scheme_of(endpoint.scheme + "://")) {
     FLEXI_TRY(const auto address, ServiceAddress::of(url));
     const auto parsed = services::broker::parse_action_target(address.url);
@@ -96,6 +120,7 @@ Result<OpenedSource> open_source(std::string_view url, std::string reader, bool 
   endpoint.reader = std::move(reader);
   endpoint.peek = peek;
   auto id_field = extract_option(endpoint, "id");
+  FLEXI_TRY(extract_placement(endpoint));
   auto* connector = connector_of(endpoint);
   if (!connector || !connector->source) return endpoint.wrong("no messages come from there: a source begins with " + schemes_with(&Connector::source));
   FLEXI_TRY(auto source, connector->source(endpoint));

@@ -54,7 +54,7 @@ void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now
 void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Minute& second) {
   auto& counters = destinations_[row.label];
   const bool is_first = std::exchange(counters.seen_at, second.at) == Timestamp{};
-  if (is_first) counters.finished.add(second.at - kInterval, 0);
+  if (is_first && !row.is_remote) counters.finished.add(second.at - kInterval, 0);
   const auto delivered = counters.finished.add(second.at, static_cast<std::int64_t>(row.delivered));
   second.accepted = std::max(second.accepted, counters.accepted.add(second.at, row.counts.accepted));
   second.delivered += delivered;
@@ -71,7 +71,7 @@ void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Min
   set("flexi_destination_failing", "1 while a destination's attempts fail", !row.failure.empty() && row.paused.empty());
   set("flexi_destination_paused", "1 while a destination is paused or parked", !row.paused.empty() || row.parked);
   metrics_.counter("flexi_destination_delivered_total", "Messages that a destination has taken", {{"action", row.action}, {"destination", row.destination}})
-      .add(static_cast<double>(delivered));
+      .add(row.is_remote ? 0 : static_cast<double>(delivered));
 }
 
 void FlowMonitor::sample() {

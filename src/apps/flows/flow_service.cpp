@@ -136,6 +136,8 @@ core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallCo
   const bool only_reads = request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
   auto& pool = request.action == "flows.search" ? searches_ : only_reads ? queries_ : changes_;
   auto operation = [this, request = std::move(request), context]() -> Result<Reply> {
+    // An overview says for itself that the journal is unavailable.
+    if (auto fresh = pipeline_.refresh(); !fresh && !request.action.ends_with(".list") && request.action != "flows.history") return fresh.error();
     auto reply = run_flow_operation(pipeline_, monitor_, request, context);
     if (reply && buffer_ == Buffer::rabbitmq && request.action == "flows.search")
       return core::conflict("RabbitMQ holds the messages of flows, and only the journal can be searched");
@@ -145,23 +147,28 @@ core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallCo
 }
 
 core::awaitable<Result<core::DeadLetterPage>> FlowService::list(unsigned limit, std::string cursor, CallContext context) {
-  return queries_.run([this, limit, cursor = std::move(cursor)] { return pipeline_.list_dead_letters(limit, cursor); }, std::move(context));
+  return run_fresh(
+      queries_, [this, limit, cursor = std::move(cursor)] { return pipeline_.list_dead_letters(limit, cursor); }, std::move(context));
 }
 
 core::awaitable<Result<core::DeadLetter>> FlowService::get(core::DeadLetterKey key, CallContext context) {
-  return queries_.run([this, key = std::move(key)] { return pipeline_.get_dead_letter(key); }, std::move(context));
+  return run_fresh(
+      queries_, [this, key = std::move(key)] { return pipeline_.get_dead_letter(key); }, std::move(context));
 }
 
 core::awaitable<Result<void>> FlowService::replay(core::DeadLetterKey key, std::optional<std::string> payload, CallContext context) {
-  return changes_.run([this, key = std::move(key), payload = std::move(payload)] { return pipeline_.replay(key, payload); }, std::move(context));
+  return run_fresh(
+      changes_, [this, key = std::move(key), payload = std::move(payload)] { return pipeline_.replay(key, payload); }, std::move(context));
 }
 
 core::awaitable<Result<void>> FlowService::discard(core::DeadLetterKey key, CallContext context) {
-  return changes_.run([this, key = std::move(key)] { return pipeline_.discard(key); }, std::move(context));
+  return run_fresh(
+      changes_, [this, key = std::move(key)] { return pipeline_.discard(key); }, std::move(context));
 }
 
 core::awaitable<Result<core::DeadLettersSwept>> FlowService::sweep(core::DeadLetterSweep what, CallContext context) {
-  return changes_.run([this, what = std::move(what), context] { return pipeline_.sweep(what, with_time_to_reply(context)); }, context);
+  return run_fresh(
+      changes_, [this, what = std::move(what), context] { return pipeline_.sweep(what, with_time_to_reply(context)); }, context);
 }
 
 core::awaitable<Result<std::optional<core::Receipt>>> FlowService::find_receipt(core::MessageId id, CallContext context) {
@@ -170,10 +177,14 @@ core::awaitable<Result<std::optional<core::Receipt>>> FlowService::find_receipt(
 }
 
 core::awaitable<Result<std::vector<core::Receipt>>> FlowService::find_receipts(core::MessageId id, CallContext context) {
-  return queries_.run([this, id = std::move(id)] { return pipeline_.find_receipts(id); }, std::move(context));
+  return run_fresh(
+      queries_, [this, id = std::move(id)] { return pipeline_.find_receipts(id); }, std::move(context));
 }
 
-core::awaitable<Result<std::vector<core::Account>>> FlowService::accounts(CallContext) {
+core::awaitable<Result<std::vector<core::Account>>> FlowService::accounts(CallContext context) {
+  if (pipeline_.is_shared()) {
+    FLEXI_CO_TRY(co_await queries_.run([this] { return pipeline_.refresh(); }, std::move(context)));
+  }
   std::vector<core::Account> accounts;
   if (auto account = pipeline_.account(); !account.lines.empty()) accounts.push_back(std::move(account));
   co_return accounts;

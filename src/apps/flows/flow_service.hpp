@@ -34,6 +34,16 @@ class FlowService final : public core::Handler, public core::DeadLetters, public
   core::awaitable<core::Result<std::vector<core::Account>>> accounts(core::CallContext context) override;
 
  private:
+  /// Runs the job after reading what other processes have committed.
+  template <class Job>
+  core::awaitable<std::invoke_result_t<Job&>> run_fresh(runtime::BlockingPool& pool, Job job, core::CallContext context) {
+    auto refreshed = [this, job = std::move(job)]() -> std::invoke_result_t<Job&> {
+      FLEXI_TRY(pipeline_.refresh());
+      return job();
+    };
+    return pool.run(std::move(refreshed), std::move(context));
+  }
+
   pipeline::Pipeline& pipeline_;
   const FlowMonitor& monitor_;
   const Buffer buffer_;

@@ -99,7 +99,7 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
           .max_kept_ids = queue.max_kept_ids};
 }
 
-Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const DestinationOptions& options) {
+Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const DestinationOptions& options, bool to_queue) {
   const auto& url = entry.url;
   const auto& label = spec.identity.label;
   std::erase_if(opened_, [](auto& entry) { return entry.second.ordered.expired() && entry.second.requests.expired(); });
@@ -108,7 +108,7 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
   spec.requests = opened.requests.lock();
   if (spec.ordered || spec.requests) return core::ok();
 
-  if (ports_.queue) {
+  if (to_queue) {
     spec.ordered = ports_.queue(label);
   } else if (url.empty()) {
     spec.requests = targets_.for_handler([find = ports_.service_of, label] { return find(label); });
@@ -123,27 +123,38 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
   return core::ok();
 }
 
+Result<connectors::Connector::Placement> FlowSpecs::place(core::EndpointIdentity& identity, const std::string& url) const {
+  FLEXI_TRY(auto endpoint, drivers::Endpoint::parse(url));
+  FLEXI_TRY(const auto placement, placement_of(std::move(endpoint)));
+  if (placement == connectors::Connector::Placement::host) identity.host = ports_.host;
+  return placement;
+}
+
 Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
                                                               const CustomActionOptions& inherited) {
   FLEXI_TRY(const auto options, DestinationOptions::of(entry, inherited));
   pipeline::DestinationSpec spec{.identity = std::move(identity), .renamed_from = canonical_address(entry.renamed_from)};
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
-  if (!ports_.queue && !entry.url.empty() && !(options.when.empty() && options.shape.empty())) {
+  if (!writes_through() && !entry.url.empty() && !(options.when.empty() && options.shape.empty())) {
     FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, std::bind_front(ports_.warn, action)));
   }
-  FLEXI_TRY(open(spec, entry, options));
+  FLEXI_TRY(open(spec, entry, options, writes_through() || (ports_.queue && inherited.has_own_consumer())));
+  if (spec.ordered && !entry.url.empty()) {
+    spec.reopen = [url = entry.url] { return check_destination(url); };
+    FLEXI_TRY(place(spec.identity, entry.url));
+  }
   spec.retry = retry_policy(options.retry, defaults_, spec);
   spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
   return spec;
 }
 
 Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const CustomActionOptions& options) {
-  pipeline::FlowSpec flow{.action = action,
-                          .renamed_from = options.renamed_from,
-                          .retention = {options.retention, options.retention_max_bytes},
-                          .write_through = bool(ports_.queue)};
+  pipeline::FlowSpec flow{
+      .action = action, .renamed_from = options.renamed_from, .retention = {options.retention, options.retention_max_bytes}, .write_through = writes_through()};
   for (std::size_t i = 0; auto& identity : identities_of(action, options.from)) {
-    FLEXI_TRY(auto source, source_spec(options.from[i++], std::move(identity), ports_.reader));
+    FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader));
+    FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
+    source.has_group = placement == connectors::Connector::Placement::group;
     flow.sources.push_back(std::move(source));
   }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "apps/flows/handler_target.hpp"
+#include "connectors/connector.hpp"
 #include "pipeline/spec.hpp"
 #include "queues/embedded/queue_options.hpp"
 #include "services/broker/custom_action_options.hpp"
@@ -31,6 +32,7 @@ class FlowSpecs {
     std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
     std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
     bool pauses_when_gone = true;                                                       ///< RequestPolicy::pauses_when_gone
+    std::string host{};  ///< this machine, where the journal is shared; `queue` then serves only actions with a consumer of their own
   };
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 
@@ -44,7 +46,13 @@ class FlowSpecs {
   /// @param entry without a URL: the action's service
   core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
                                                            const services::broker::CustomActionOptions& inherited);
-  core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const services::broker::DestinationOptions& options);
+  /// @param to_queue its messages are published to RabbitMQ
+  core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const services::broker::DestinationOptions& options,
+                          bool to_queue);
+
+  bool writes_through() const { return ports_.queue && ports_.host.empty(); }
+  /// In a cluster, binds the identity to this host if its connector requires that.
+  core::Result<connectors::Connector::Placement> place(core::EndpointIdentity& identity, const std::string& url) const;
 
   const Ports ports_;
   const queues::embedded::QueueOptions defaults_;

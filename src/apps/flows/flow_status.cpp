@@ -40,6 +40,7 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
   if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
   if (!source.position.empty()) json.field("position", source.position);
+  if (!source.owner.empty()) json.field("owner", source.owner);
   if (source.lag) json.field("lag", *source.lag);
   else if (source.total > 0) json.field("lag_bytes", source.total - std::min(source.done, source.total));
 }
@@ -56,6 +57,7 @@ void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatu
   else json.field("state", "ok");
   if (!row.last_error.empty())
     json.field("last_error", without_address(row.last_error, row.destination)).field("last_error_at", core::to_rfc3339(row.last_error_at));
+  if (!row.owner.empty()) json.field("owner", row.owner);
   if (row.held_until != core::Timestamp{}) json.field("held_until", core::to_rfc3339(row.held_until));
 }
 
@@ -81,6 +83,14 @@ std::string quotas_json(const pipeline::Status& status, std::int64_t max_message
     json.begin_object().field("action", quota.action).field("messages", quota.messages).field("bytes", quota.bytes);
     json.field("max_messages", max_messages).field("max_bytes", max_bytes).field("full", quota.full).end_object();
   }
+  return json.end_array().take();
+}
+
+std::string processes_json(const pipeline::Status& status) {
+  JsonWriter json;
+  json.begin_array();
+  for (auto& node : status.nodes)
+    json.begin_object().field("name", node.name).field("self", node.is_self).field("state", node.expired ? "gone" : "ok").field("leases", node.leases).end_object();
   return json.end_array().take();
 }
 

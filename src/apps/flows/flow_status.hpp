@@ -18,6 +18,7 @@ bool is_shown(const pipeline::DestinationStatus& row);
 
 std::string sources_json(const pipeline::Status& status);
 std::string destinations_json(const pipeline::Status& status);
+std::string processes_json(const pipeline::Status& status);
 std::string quotas_json(const pipeline::Status& status, std::int64_t max_messages, std::int64_t max_bytes);
 
 /// What the journal adds to the figures of the queue. A message counts once for each destination.

@@ -1,19 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/flows.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <filesystem>
+
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::apps {
 
 using core::Result;
 
+namespace {
+
+pipeline::ClusterOptions cluster_options(const Settings& settings) {
+  const auto host = settings.journal.host_name();
+  std::error_code ignored;
+  const auto folder = std::filesystem::absolute(settings.data_dir, ignored).lexically_normal().string();
+  return {host + "/" + std::to_string(::getpid()), host, settings.journal.lease, runtime::murmur64(host + "\n" + folder)};
+}
+
+}  // namespace
+
 Flows::Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process)
     : targets_(process.shards.executor(0), process.log), specs_(std::move(ports), settings.queue, targets_) {}
 
-Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process) {
+Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process,
+                                           core::SharedJournal* shared) {
+  const auto cluster = shared ? cluster_options(settings) : pipeline::ClusterOptions();
+  ports.host = cluster.host;
   if (!ports.warn) ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
-  FLEXI_TRY(flows->pipeline_, pipeline::Pipeline::open({journal, *flows->scheduler_, process.log, process.metrics, flow_limits(settings.queue)}));
+  FLEXI_TRY(flows->pipeline_,
+            pipeline::Pipeline::open({journal, *flows->scheduler_, process.log, process.metrics, flow_limits(settings.queue), shared, cluster}));
+  if (shared) flows->way_ = "amqp;queue=postgresql";
   return flows;
 }
 
@@ -38,7 +59,7 @@ core::awaitable<Result<core::Reply>> Flows::handle(core::Request request, core::
     pipeline_->publish(std::move(request), context, [completion](Result<core::Reply> result) { completion->complete(std::move(result)); });
   };
   auto reply = co_await runtime::wait_for_completion<core::Reply>(start, runtime::cancelled_error(core::Sent::maybe));
-  if (reply) reply.value().way = "amqp;queue=embedded";
+  if (reply) reply.value().way = way_;
   co_return reply;
 }
 

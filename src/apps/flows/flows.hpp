@@ -16,7 +16,9 @@ namespace flexi::apps {
 /// Lifetime/threads: any thread; stop() on shard 0 before it is destroyed
 class Flows final : public core::Handler {
  public:
-  static core::Result<std::unique_ptr<Flows>> open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process);
+  /// @param shared `journal`, if it is that of a cluster
+  static core::Result<std::unique_ptr<Flows>> open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process,
+                                                   core::SharedJournal* shared = nullptr);
 
   pipeline::Pipeline& pipeline() { return *pipeline_; }
   /// Of the actions that have sources, destinations or a backlog. Changes nothing.
@@ -32,6 +34,7 @@ class Flows final : public core::Handler {
  private:
   Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process);
 
+  const char* way_ = "amqp;queue=embedded";
   HandlerTargets targets_;
   FlowSpecs specs_;
   const std::unique_ptr<pipeline::Scheduler> scheduler_ = pipeline::make_thread_scheduler();

@@ -53,17 +53,19 @@ Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& 
   circuit_ = settings.broker.circuit;
   longest_request_ = longest_request(settings);
   embedded_queue_ = storage.queue.get();
+  if (settings.flows_use_rabbitmq()) buffer_ = Buffer::rabbitmq;
   FLEXI_TRY(set_, make(settings.actions, nullptr));
   now_ = set_.get();
-  return storage.journal ? open_flows(settings, *storage.journal) : core::ok();
+  return storage.journal ? open_flows(settings, storage) : core::ok();
 }
 
-Result<void> Actions::open_flows(const Settings& settings, core::Journal& journal) {
+Result<void> Actions::open_flows(const Settings& settings, Storage& storage) {
   FlowSpecs::Ports ports{"flexiconnect", connect_.destination, [this](const std::string& action) { return service_of(action); }};
   if (queueing_->rabbitmq()) ports.queue = [this](const std::string& label) { return queueing_->destination(label, process_.shards.executor(0)); };
-  FLEXI_TRY(flows_, Flows::open(journal, settings, std::move(ports), process_));
+  auto* shared = storage.shared_journal.get();
+  FLEXI_TRY(flows_, Flows::open(shared ? *shared : *storage.journal, settings, std::move(ports), process_, shared));
 
-  flow_service_.emplace(flows_->pipeline(), monitor_, queueing_->rabbitmq() ? Buffer::rabbitmq : Buffer::journal);
+  flow_service_.emplace(flows_->pipeline(), monitor_, buffer_);
   const std::vector<std::reference_wrapper<core::DeadLetters>> places{*queueing_->dead_letters(), *flow_service_};
   if (embedded_queue_) {
     letters_.emplace(places, services::listener::JoinedDeadLetters::Order::newest_first);
@@ -73,7 +75,14 @@ Result<void> Actions::open_flows(const Settings& settings, core::Journal& journa
   }
   FLEXI_TRY(auto specs, flows_->specs_of(settings.actions));
   FLEXI_TRY(flows_->pipeline().configure(std::move(specs)));
+  report_readiness();
   return core::ok();
+}
+
+void Actions::report_readiness() {
+  if (!flows_ || !flows_->pipeline().is_shared()) return;
+  const auto outage = flows_->pipeline().status().outage;
+  outage.empty() ? process_.readiness.set_ready("journal") : process_.readiness.set_unready("journal", outage);
 }
 
 void Actions::start() {
@@ -88,12 +97,13 @@ core::awaitable<void> Actions::sample_flows() {
     boost::system::error_code ignored;
     co_await sample_tick_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     monitor_.sample();
+    report_readiness();
   }
 }
 
 pipeline::Status Actions::status() const {
   auto status = flows_ ? flows_->pipeline().status() : pipeline::Status();
-  now().deliveries->describe(status.destinations);
+  if (buffer_ == Buffer::rabbitmq || !flows_) now().deliveries->describe(status.destinations);
   return status;
 }
 
@@ -110,7 +120,8 @@ std::vector<services::broker::BrokerAction> Actions::broker_actions() const {
   auto actions = now().services->broker_actions(queueing_->way());
   for (const auto& [name, options] : now().options) {
     if (options.to.empty()) continue;
-    auto* publisher = now().deliveries->publisher_of(name);
+    // With a shared journal, the listener only drains what RabbitMQ still holds.
+    auto* publisher = buffer_ == Buffer::rabbitmq ? now().deliveries->publisher_of(name) : nullptr;
     auto route = options.route;
     route.ack = "accepted";  // a destination may be down, so a caller waits for it only on request
     actions.push_back({.name = name, .ways = {{core::Via::amqp, publisher ? *publisher : *flows_}}, .options = std::move(route)});
@@ -141,7 +152,9 @@ bool Actions::guards_signed_hook(const std::string& action) const {
 }
 
 core::awaitable<Result<std::vector<std::string>>> Actions::replace(CustomActions options, Route route) {
-  if (const auto missing = queueing_->missing_queue(options); !missing.empty())
+  auto queued = options;
+  if (buffer_ == Buffer::journal) std::erase_if(queued, [](auto& entry) { return !entry.second.to.empty(); });
+  if (const auto missing = queueing_->missing_queue(queued); !missing.empty())
     co_return core::invalid_argument("actions." + missing + ": its queues in RabbitMQ are made at the start: restart the broker and the listener");
   FLEXI_CO_TRY(auto next, make(options, set_.get()));
   Result<std::vector<std::string>> notes = std::vector<std::string>();

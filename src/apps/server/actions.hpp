@@ -75,7 +75,8 @@ class Actions {
 
   const Set& now() const { return *now_.load(std::memory_order_acquire); }
   core::Result<std::unique_ptr<Set>> make(services::broker::CustomActions options, const Set* before);
-  core::Result<void> open_flows(const Settings& settings, core::Journal& journal);
+  core::Result<void> open_flows(const Settings& settings, Storage& storage);
+  void report_readiness();
   core::awaitable<void> end_retired();
   core::awaitable<void> sample_flows();
 
@@ -95,6 +96,7 @@ class Actions {
   runtime::TaskScope scope_;
   boost::asio::steady_timer tick_, sample_tick_{tick_.get_executor()};
   bool stopping_ = false;
+  Buffer buffer_ = Buffer::journal;
 };
 
 }  // namespace flexi::apps

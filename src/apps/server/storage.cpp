@@ -68,6 +68,10 @@ Result<void> Storage::open_embedded(const Settings& settings, const RoleTraits& 
     if (!settings.has_rabbitmq()) {
       FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
     }
+    FLEXI_TRY(stores::journal::check_embedded(*database, settings.journal));
+    if (settings.has_shared_journal()) {
+      FLEXI_TRY(shared_journal, stores::journal::open_shared(settings.journal, journal.get()));
+    }
     auto& messages = settings.has_rabbitmq() ? delays : queue;
     FLEXI_TRY(messages, queues::embedded::EmbeddedQueue::open({.database = *database, .shards = process.shards, .log = process.log, .metrics = process.metrics,
                                                                      .counted_by_stores = counted_by_stores()},

@@ -6,7 +6,7 @@
 #include "apps/config/role.hpp"
 #include "apps/server/data_directory.hpp"
 #include "apps/server/process.hpp"
-#include "core/journal.hpp"
+#include "core/shared_journal.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "drivers/sqlite/ledger_book.hpp"
 #include "mailers/mailbox/mailbox.hpp"
@@ -33,6 +33,7 @@ struct Storage {
   std::unique_ptr<queues::embedded::EmbeddedQueue> queue;  ///< where the broker has no RabbitMQ
   std::unique_ptr<queues::embedded::EmbeddedQueue> delays;  ///< where it has one, which can't keep messages for later
   std::unique_ptr<core::Journal> journal;  ///< of the broker's flows
+  std::unique_ptr<core::SharedJournal> shared_journal;  ///< used instead, where journal.url is set
   std::string token_key_file{};  ///< made where everything is one process and the settings name none; empty: there is none
 
   /// Makes or upgrades the embedded tables. Blocks; for the start-up. What is elsewhere may be away: it says so on /readyz.

@@ -48,6 +48,7 @@ std::vector<services::system::SystemPart> SystemView::parts() {
           {"peers", at_once([this] { return peers_json(); })},
           {"sources", at_once([this] { return sources_json(flows()); })},
           {"destinations", at_once([this] { return destinations_json(flows()); })},
+          {"processes", at_once([this] { return processes_json(flows()); })},
           {"quotas", at_once([this] { return quotas_json(flows(), settings_.queue.max_messages, settings_.queue.max_bytes); })}};
 }
 

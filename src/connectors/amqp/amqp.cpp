@@ -6,6 +6,7 @@ namespace flexi::connectors::amqp {
 const Connector kConnector{.schemes = {"amqp", "amqps"},
                            .source = make_source,
                            .destination = make_destination,
+                           .placement = Connector::Placement::group,
                            .summary = "Messages of a RabbitMQ queue, stream or exchange",
                            .example = "amqp://user:password@host/vhost?queue=orders",
                            .guarantees = "Order is kept. Each message is delivered at least once, under one message_id."};

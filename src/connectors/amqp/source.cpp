@@ -67,6 +67,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
       stream_.reset();
       FLEXI_TRY(reply, consume(amqp_empty_table));
     }
+    // Every consumer of a stream gets all of it, so only the first member of a cluster reads it.
+    if (stream_ && !reply.refused() && intake_.member() == core::Intake::Member::additional) return core::unimplemented("a stream has one reader");
     if (reply.code == AMQP_NOT_FOUND) return address_.missing();
     if (reply.code == AMQP_ACCESS_REFUSED)
       return core::permission_denied(address_.name + ": this user may not read the queue, or it has an exclusive consumer", reply.text);
@@ -135,7 +137,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
 
   void on_delivery(drivers::amqp::Delivery delivery) override {
     const auto& message = delivery.message;
-    if (ended_ || intake_.stopping()) return;
+    if (ended_ || intake_.stopping() || (stream_ && intake_.member() == core::Intake::Member::additional)) return;
     if (message.truncated())
       return end_with(core::invalid_argument(address_.name + " has a message of " + std::to_string(message.body_bytes) + " bytes, more than 64 MiB: remove it"));
 
@@ -206,7 +208,7 @@ class QueueSource final : public core::Source {
     while (intake.capacity() == 0)
       if (!intake.sleep(kLongestPoll)) return core::ok();
     auto result = Subscription(address_, options_, intake).run();
-    if (intake.stopping()) return core::ok();
+    if (intake.stopping() || (!result && result.error().kind == core::ErrorKind::unimplemented)) return core::ok();
     return result;
   }
   bool redelivers() const override { return true; }

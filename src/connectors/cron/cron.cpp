@@ -39,6 +39,8 @@ class CronSource final : public core::Source {
   Result<void> run(core::Intake& intake) override {
     intake.report_connected();
     auto last = planned_of(intake.checkpoint()).value_or(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
+    // In a cluster, a time may fall between two owners even before the first message.
+    if (intake.checkpoint().empty() && intake.member() != core::Intake::Member::only && !intake.push(checkpoint_of(last))) return core::ok();
     for (auto next = schedule_.next(last); next && !intake.stopping();) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(next->at - now_());
       if (left.count() > 0) {

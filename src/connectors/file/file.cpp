@@ -26,6 +26,7 @@ const Connector kConnector{
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_marks,
+    .placement = Connector::Placement::host,
     .can_peek = true,
     .summary = "Lines, CSV rows or JSON values of a file, a folder or a pattern; - is standard input or output",
     .example = "file:orders.csv?format=csv",

@@ -3,6 +3,7 @@
 //
 // Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone can retry it without
 //   duplicates; the next call waits for it. A record is rejected only if Kafka refused it in a request of its own.
+//   In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
 #include <algorithm>
@@ -33,7 +34,13 @@ bool is_consequence(rd_kafka_resp_err_t code) {
 
 class KafkaDestination final : public core::Destination {
  public:
-  KafkaDestination(Address address, bool keep_event_times) : address_(std::move(address)), keep_event_times_(keep_event_times) {}
+  KafkaDestination(Address address, bool keep_event_times, bool may_use_transactions)
+      : address_(std::move(address)), keep_event_times_(keep_event_times), may_use_transactions_(may_use_transactions) {}
+
+  /// Kafka counts its own epochs, so the token is not needed.
+  void set_fence(std::string_view writer, std::uint64_t) override {
+    if (may_use_transactions_) address_.properties["transactional.id"] = "flexiconnect-" + std::string(writer);
+  }
 
   Result<void> resume(std::string_view checkpoint) override {
     if (auto offsets = parse_checkpoint(checkpoint)) {
@@ -74,9 +81,11 @@ class KafkaDestination final : public core::Destination {
       auto producer = std::make_unique<Producer>(address_);
       FLEXI_TRY(producer->open());
       producer_ = std::move(producer);
-      connected_ = false;
+      connected_ = is_fencing_ = false;
     }
     if (!connected_) {
+      FLEXI_TRY(producer_->is_transactional() && !is_fencing_ ? fence_former_producers(deadline) : core::ok());
+      if (!producer_) return connect(deadline);
       FLEXI_TRY(ends_, producer_->refresh(deadline));
     } else if (Clock::now() - refreshed_at_ < kRefreshInterval) {
       return core::ok();
@@ -85,6 +94,18 @@ class KafkaDestination final : public core::Destination {
     }
     connected_ = true;
     refreshed_at_ = Clock::now();
+    return core::ok();
+  }
+
+  /// Drops the producer if another is needed.
+  Result<void> fence_former_producers(Clock::time_point deadline) {
+    FLEXI_TRY(producer_->client().partition_count(deadline));  // for its clearer errors
+    auto done = producer_->init_transactions(deadline);
+    is_fencing_ = done.has_value();
+    if (done || done.error().kind == core::ErrorKind::deadline_exceeded) return done;
+    producer_.reset();
+    if (done.error().kind != core::ErrorKind::unimplemented) return done;
+    address_.properties.erase("transactional.id");
     return core::ok();
   }
 
@@ -102,7 +123,7 @@ class KafkaDestination final : public core::Destination {
     }
     const bool complete = producer_->wait(deadline);
     const auto reports = producer_->reports();
-    for (std::size_t i = 0; i < reports.size(); ++i) round_[i]->stored = !reports[i].error;
+    for (std::size_t i = 0; i < reports.size(); ++i) round_[i]->stored = !reports[i].error && (complete || !producer_->is_transactional());
     if (complete) return end_round();
     auto error = producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
     error.sent = core::Sent::maybe;
@@ -164,10 +185,11 @@ class KafkaDestination final : public core::Destination {
   }
 
   Address address_;
-  const bool keep_event_times_;
+  const bool keep_event_times_, may_use_transactions_;
   Recovery recovery_;
   std::unique_ptr<Producer> producer_;
   bool connected_ = false;  ///< the producer has found the topic
+  bool is_fencing_ = false;  ///< it has initialised its transactions
   Clock::time_point refreshed_at_{};
   Offsets ends_;                        ///< after the last acknowledged record of each partition
   std::vector<core::Outgoing*> round_;  ///< parallel to Producer::reports(); empty for a round of an earlier call
@@ -179,13 +201,15 @@ class KafkaDestination final : public core::Destination {
 
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   std::string compression = "none", timestamp = "source";
+  bool transactions = true;
   FLEXI_TRY(auto address, Address::parse(to, [&](runtime::OptionVisitor& v) {
               v.field("compression", compression, "How requests are compressed", {.one_of = "none, gzip, snappy, lz4, zstd"});
               v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source", {.one_of = "source, now"});
+              v.field("transactions", transactions, "In a cluster, write in transactions where the login permits them, which fences a former owner");
             }));
   address.properties["compression.codec"] = compression;
   address.properties["isolation.level"] = "read_uncommitted";  // our records may follow another producer's open transaction
-  return std::unique_ptr<core::Destination>(std::make_unique<KafkaDestination>(std::move(address), timestamp == "source"));
+  return std::unique_ptr<core::Destination>(std::make_unique<KafkaDestination>(std::move(address), timestamp == "source", transactions));
 }
 
 }  // namespace flexi::connectors::kafka

@@ -11,6 +11,17 @@ namespace flexi::connectors::kafka {
 
 using core::Result;
 
+namespace {
+
+Address scanning_address(Address address) {
+  if (address.properties.erase("transactional.id") > 0) address.properties["isolation.level"] = "read_committed";
+  return address.with_defaults({{"group.id", "flexiconnect"}});  // librdkafka requires a group, which is never joined
+}
+
+}  // namespace
+
+IdScanner::IdScanner(const Address& address) : consumer_(scanning_address(address)), skips_aborted_(address.properties.contains("transactional.id")) {}
+
 Offsets limit_to_newest(Offsets starts, const Offsets& ends, std::int64_t budget) {
   std::vector<std::pair<std::int64_t, std::int32_t>> lengths;
   for (const auto& [partition, start] : starts) lengths.emplace_back(std::max<std::int64_t>(ends.at(partition) - start, 0), partition);
@@ -42,7 +53,8 @@ Result<bool> IdScanner::read(const std::function<void(std::string_view id)>& fou
     for (const auto* message : consumer_.fetch(Consumer::kMaxFetchRecords, std::chrono::milliseconds(100))) {
       if (message->err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return true;
       if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-        ends_.erase(message->partition);
+        // Another producer's open transaction hides what follows it, until it ends.
+        if (const auto end = ends_.find(message->partition); end != ends_.end() && (!skips_aborted_ || message->offset >= end->second)) ends_.erase(end);
       } else if (message->err) {
         if (auto error = client.error_of(message->err); error.kind == core::ErrorKind::not_found) return error;
       } else if (const auto end = ends_.find(message->partition); end != ends_.end()) {

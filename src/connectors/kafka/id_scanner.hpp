@@ -17,8 +17,8 @@ Offsets limit_to_newest(Offsets starts, const Offsets& ends, std::int64_t budget
 /// Lifetime/threads: one thread
 class IdScanner {
  public:
-  /// librdkafka requires a group, which is never joined.
-  explicit IdScanner(const Address& address) : consumer_(address.with_defaults({{"group.id", "flexiconnect"}})) {}
+  /// @param address the producer's; if that is transactional, aborted records are not found
+  explicit IdScanner(const Address& address);
 
   /// @param starts only partitions with something to read
   core::Result<void> open(const Offsets& starts, const Offsets& ends);
@@ -28,6 +28,7 @@ class IdScanner {
 
  private:
   Consumer consumer_;
+  const bool skips_aborted_;
   Offsets ends_;  ///< of the unfinished partitions
 };
 

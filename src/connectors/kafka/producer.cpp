@@ -33,6 +33,17 @@ Result<void> Producer::open() {
   return client_.open(RD_KAFKA_PRODUCER, {.delivered = [this](const rd_kafka_message_t& message) { on_delivery(message); }});
 }
 
+Result<void> Producer::init_transactions(Clock::time_point deadline) {
+  const Owned<rd_kafka_error_t> error(rd_kafka_init_transactions(client_.handle(), milliseconds_until(deadline)));
+  if (!error) return core::ok();
+  const auto code = rd_kafka_error_code(error.get());
+  if (code == RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED || code == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE)
+    return core::unimplemented("no transactions");
+  if (code != RD_KAFKA_RESP_ERR__TIMED_OUT) return client_.error_of(code);
+  return core::deadline_exceeded(client_.address().name +
+                                 " has no transaction coordinator yet: if that lasts, check transaction.state.log.replication.factor, or add ?transactions=no");
+}
+
 Result<Offsets> Producer::refresh(Clock::time_point deadline) {
   FLEXI_TRY(const auto count, client_.partition_count(deadline));
   partitions_.resize(static_cast<std::size_t>(count));
@@ -49,7 +60,9 @@ bool Producer::add(const core::Outgoing& outgoing, core::Timestamp timestamp) {
                              : static_cast<std::int32_t>(round_number_ % partitions_.size());
   // A partition accepts any sequence number from a producer that it does not know yet. If it refused the first request, it would store the second.
   auto& sequence = partitions_[static_cast<std::size_t>(partition)];
-  if (sequence == Sequence::first_in_flight) return false;
+  if (sequence == Sequence::first_in_flight && !in_transaction_) return false;
+  // If it cannot begin, librdkafka refuses the record.
+  if (reports_.empty() && is_transactional()) in_transaction_ = !Owned<rd_kafka_error_t>(rd_kafka_begin_transaction(client_.handle()));
 
   Report report{.id = digest_of(outgoing.id), .partition = partition};
   if (const auto code = produce(outgoing, timestamp, report)) {
@@ -109,7 +122,24 @@ bool Producer::wait(Clock::time_point deadline) {
     // After a fatal error, records that were queued for a retry are neither sent nor reported.
     if (in_flight_ > 0 && rd_kafka_fatal_error(handle, reason, sizeof reason)) rd_kafka_purge(handle, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
   }
-  return in_flight_ == 0;
+  return in_flight_ == 0 && (!in_transaction_ || end_transaction(deadline));
+}
+
+/// A transaction that is not committed is aborted by the next producer.
+bool Producer::end_transaction(Clock::time_point deadline) {
+  auto code = RD_KAFKA_RESP_ERR__PURGE_QUEUE;
+  const bool commits = std::ranges::none_of(reports_, [](auto& report) { return report.error != RD_KAFKA_RESP_ERR_NO_ERROR; });
+  if (commits) {
+    const Owned<rd_kafka_error_t> error(rd_kafka_commit_transaction(client_.handle(), std::max(milliseconds_until(deadline), 1)));
+    if (error && rd_kafka_error_is_retriable(error.get())) return false;
+    code = error ? rd_kafka_error_code(error.get()) : RD_KAFKA_RESP_ERR_NO_ERROR;
+  }
+  for (auto& report : reports_) {
+    if (!report.error) report.error = code;
+    report.maybe_stored = commits;
+  }
+  in_transaction_ = false;
+  return true;
 }
 
 void Producer::end_round() {

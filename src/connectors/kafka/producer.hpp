@@ -14,6 +14,7 @@ namespace flexi::connectors::kafka {
 
 /// An idempotent producer that sends records in rounds. In each partition, Kafka stores a prefix of a round: librdkafka retries without a
 /// time limit, and stops for good at the first request that a broker refuses. After that the producer must be replaced.
+/// With a `transactional.id`, a round is one transaction, which stores all of it or nothing.
 /// Lifetime/threads: one thread
 class Producer {
  public:
@@ -31,6 +32,10 @@ class Producer {
 
   core::Result<void> open();
   Client& client() { return client_; }
+  bool is_transactional() const { return client_.address().properties.contains("transactional.id"); }
+  /// Fences earlier producers with the same id, and settles their open transaction. Required before refresh(); a call that times out can be repeated.
+  /// @return unimplemented if the login or the cluster allows no transactions
+  core::Result<void> init_transactions(Clock::time_point deadline);
   /// Looks up the partitions; required before the first round. @return their end offsets
   core::Result<Offsets> refresh(Clock::time_point deadline);
 
@@ -45,6 +50,8 @@ class Producer {
  private:
   enum class Sequence : std::uint8_t { unknown, first_in_flight, established };
   rd_kafka_resp_err_t produce(const core::Outgoing& outgoing, core::Timestamp timestamp, Report& report);
+  /// @return whether the transaction has an outcome
+  bool end_transaction(Clock::time_point deadline);
   void on_delivery(const rd_kafka_message_t& message);
 
   Client client_;
@@ -52,6 +59,7 @@ class Producer {
   std::size_t round_number_;  ///< selects the partition of keyless records
   std::vector<Report> reports_;
   std::size_t in_flight_ = 0;
+  bool in_transaction_ = false;
 };
 
 }  // namespace flexi::connectors::kafka

@@ -26,6 +26,7 @@ const Connector kConnector{
     .warning = warning,
     .position = Connector::Position::reader_group,
     .describe_checkpoint = describe_sequence,
+    .placement = Connector::Placement::group,
     .can_peek = true,
     .summary = "Messages of a NATS subject, with or without JetStream",
     .example = "nats://host:4222/subject",

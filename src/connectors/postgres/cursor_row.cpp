@@ -13,28 +13,38 @@ namespace {
 
 constexpr std::chrono::milliseconds kCursorTimeout{3'500};
 
+std::string cursor_table_of(const Table& table) { return pg::quoted_name(table.schema) + ".flexiconnect_cursors"; }
+std::string create_cursor_table(const Table& table) {
+  return "CREATE TABLE " + cursor_table_of(table) + " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
+}
+
 }  // namespace
+
+Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values) {
+  auto rows = table.connection->ask(sql, values, kCursorTimeout);
+  if (!rows && table.connection->state() == "42501")
+    rows.error().message =
+        "the table has no column for message ids, and the role may not keep its position in " + cursor_table_of(table) +
+        ". Outside a cluster, ?upsert= with the table's key needs none; otherwise grant SELECT, INSERT and UPDATE after: " + create_cursor_table(table);
+  return rows;
+}
+
+Result<std::string> ensure_cursor_table(Table& table) {
+  auto name = cursor_table_of(table);
+  FLEXI_TRY(const auto missing, ask_about_cursors(table, "SELECT to_regclass($1::text) IS NULL", {pg::text(name)}));
+  if (missing.integer(0, 0) != 0) {
+    FLEXI_TRY(ask_about_cursors(table, create_cursor_table(table), {}));
+  }
+  return name;
+}
 
 Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
   CursorRow cursor;
   cursor.writer_ = writer;
-  cursor.table_ = pg::quoted_name(table.schema) + ".flexiconnect_cursors";
-  const auto create = "CREATE TABLE " + cursor.table_ + " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
-  const auto ask = [&](const std::string& sql, const std::vector<pg::Value>& values) {
-    auto rows = table.connection->ask(sql, values, kCursorTimeout);
-    if (!rows && table.connection->state() == "42501")
-      rows.error().message = "the table has no column for message ids, and the role may not keep its position in " + cursor.table_ +
-                             ". Add ?upsert= with the table's key, or grant SELECT, INSERT and UPDATE after: " + create;
-    return rows;
-  };
-  FLEXI_TRY(const auto missing, ask("SELECT to_regclass($1::text) IS NULL", {pg::text(cursor.table_)}));
-  if (missing.integer(0, 0) != 0) {
-    FLEXI_TRY(ask(create, {}));
-  }
-  FLEXI_TRY(const auto row,
-            ask("INSERT INTO " + cursor.table_ +
-                    " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING last_offset, accepted_until",
-                {pg::text(cursor.writer_)}));
+  FLEXI_TRY(cursor.table_, ensure_cursor_table(table));
+  const auto sql = "INSERT INTO " + cursor.table_ +
+                   " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING last_offset, accepted_until";
+  FLEXI_TRY(const auto row, ask_about_cursors(table, sql, {pg::text(cursor.writer_)}));
   cursor.last_offset_ = row.integer(0, 0);
   cursor.accepted_until_ = row.integer(0, 1);
   return cursor;

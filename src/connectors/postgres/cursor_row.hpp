@@ -15,6 +15,11 @@
 
 namespace flexi::connectors::postgres {
 
+/// Creates `flexiconnect_cursors` if necessary. @return its name for SQL
+core::Result<std::string> ensure_cursor_table(Table& table);
+/// A missing privilege is explained.
+core::Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values);
+
 class CursorRow {
  public:
   /// Creates the table and the row if necessary.

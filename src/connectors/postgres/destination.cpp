@@ -35,6 +35,7 @@ class TableDestination final : public core::Destination {
 
   Result<void> deliver(const core::Delivery& delivery) override {
     auto result = open();
+    if (result) result = claim_fence();
     if (result) result = load_cursor(delivery.writer);
     if (result) result = store(delivery.records);
     else result.error().sent = core::Sent::no;
@@ -44,6 +45,7 @@ class TableDestination final : public core::Destination {
     return result;
   }
 
+  void set_fence(std::string_view writer, std::uint64_t token) override { fence_.emplace(writer, token); }
   std::uint64_t skipped_records() const override { return skipped_records_; }
 
   Result<std::string> probe() override {
@@ -67,13 +69,22 @@ class TableDestination final : public core::Destination {
   Result<void> prepare() {
     inserter_.reset();
     FLEXI_TRY(auto target, Target::of(table_, address_, options_));
-    return inserter_.emplace(address_, options_, table_, std::move(target)).check_table();
+    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr).check_table();
   }
 
   void close() {
     inserter_.reset();
     cursor_.reset();
     table_ = {};
+    is_claimed_ = false;
+  }
+
+  Result<void> claim_fence() {
+    if (!fence_ || is_claimed_) return core::ok();
+    const auto& target = inserter_->target();
+    if (auto claimed = fence_->claim(table_, target.id && target.key.empty()); !claimed) return about(address_, std::move(claimed).error());
+    is_claimed_ = true;
+    return core::ok();
   }
 
   Result<void> load_cursor(std::string_view writer) {
@@ -135,6 +146,8 @@ class TableDestination final : public core::Destination {
   const TableAddress address_;
   const WriteOptions options_;
   Table table_;
+  std::optional<Fence> fence_;
+  bool is_claimed_ = false;
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};

@@ -91,7 +91,7 @@ Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
     if (!converted) return sqlstate_ = kDataException, converted.error();
-    const bool in_transaction = records.size() > 1 || cursor, copies = !expects_duplicates_;
+    const bool in_transaction = records.size() > 1 || cursor || fence_, copies = !expects_duplicates_;
     if (in_transaction) {
       FLEXI_TRY(execute("BEGIN"));
     }
@@ -107,6 +107,7 @@ Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
 
 Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* cursor) {
   const auto deadline = std::chrono::steady_clock::now() + kMaxTransactionTime;
+  if (auto checked = fence_ ? fence_->check(table_) : core::ok(); !checked) return sqlstate_.clear(), about(address_, std::move(checked).error());
   std::size_t count = 0;
   do {
     const auto rest = records.subspan(count);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "connectors/postgres/cursor_row.hpp"
+#include "connectors/postgres/fence.hpp"
 #include "connectors/postgres/row_converter.hpp"
 
 namespace flexi::connectors::postgres {
@@ -17,8 +18,9 @@ class Inserter {
  public:
   static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
 
-  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target)
-      : address_(address), table_(table), target_(std::move(target)), converter_(table, target_, options) {}
+  /// @param fence null outside a cluster
+  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence)
+      : address_(address), table_(table), fence_(fence), target_(std::move(target)), converter_(table, target_, options) {}
 
   const Target& target() const { return target_; }
   /// Verifies that the ids or the key are unique in the table, and that the role may insert.
@@ -50,6 +52,7 @@ class Inserter {
 
   const TableAddress& address_;
   Table& table_;
+  const Fence* const fence_;
   const Target target_;
   RowConverter converter_;
   std::string sqlstate_, buffer_;

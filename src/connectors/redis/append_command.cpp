@@ -23,7 +23,11 @@ constexpr std::chrono::milliseconds kMinCursorLifetime = std::chrono::days(30);
 
 constexpr std::string_view kAppendScript = R"(
 local call, argv, stream, cursor_key = redis.call, ARGV, KEYS[1], KEYS[2]
-local remember, cursor_lifetime, max_length, field, pass, starts_batch, runs, fingerprints = unpack(argv, 1, 8)
+local remember, cursor_lifetime, max_length, field, pass, starts_batch, runs, fingerprints, fence = unpack(argv, 1, 9)
+if fence ~= '' then
+  if (tonumber(call('GETRANGE', KEYS[3], '0', '-1')) or 0) > tonumber(fence) then return redis.error_reply('FENCED another process now owns this destination') end
+  call('SET', KEYS[3], fence, 'PX', cursor_lifetime)
+end
 
 local function add(at, count, words)
   local last = at + (count - 1) * words
@@ -95,7 +99,7 @@ if pass ~= '' then
   cursor = open_list(cursor_key)
 end
 
-local blocks, record, at = {}, 0, 9
+local blocks, record, at = {}, 0, 10
 for position = 1, #runs, 32 do
   local block, id_key, words, count = struct.unpack('<I8I8I8I8', runs, position)
   if block > 0 and not blocks[block] then blocks[block] = open_list(KEYS[block]) end
@@ -149,6 +153,7 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   append_word(keys_, options_.stream);
   key_count_ = 1;
   add_key("@cursor:", delivery.writer);
+  if (!fence_.empty()) add_key("@fence:", delivery.writer);
 
   std::size_t count = 0;
   while (count < std::min(records.size(), kMaxScriptRecords) && fields_.size() < kMaxScriptBytes) add(records[count++], !delivery.writer.empty());
@@ -162,7 +167,7 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   const auto* starts_batch = records.data() == delivery.records.data() ? "yes" : "no";
   const auto remember = std::to_string(options_.remember.count()), max_length = std::to_string(options_.max_length);
   const auto cursor_lifetime = std::to_string(std::max(options_.remember, kMinCursorLifetime).count());
-  const std::string_view arguments[] = {remember, cursor_lifetime, max_length, options_.value_field, pass, starts_batch, runs_, fingerprints_};
+  const std::string_view arguments[] = {remember, cursor_lifetime, max_length, options_.value_field, pass, starts_batch, runs_, fingerprints_, fence_};
   append_word_count(out, 3 + key_count_ + std::size(arguments) + field_words_);
   append_word(out, "EVAL");
   append_word(out, kAppendScript);

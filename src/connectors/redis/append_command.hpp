@@ -12,6 +12,7 @@
 //   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed by a long outage.
 //   PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks also cover other writers: a restore,
 //                         a new data folder, another member of a source's group.
+//   PREFIX@fence:WRITER   In a cluster, the highest fencing token. A script with a lower one fails before it changes anything.
 //   PREFIX:ID             An empty string for each Outgoing::by_id record.
 //
 // An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random token of the pass that
@@ -43,6 +44,7 @@ class AppendCommand {
 
   /// Call it for every new connection. A pass also ends when the offsets go back.
   void begin_pass();
+  void set_fence(std::uint64_t token) { fence_ = std::to_string(token); }
   void set_max_value_bytes(std::size_t bytes) { max_value_bytes_ = bytes; }
   /// Appends one command for the first of `records` to `out`, and rejects those that cannot be an entry.
   /// @return the records that it covers, at least one
@@ -68,7 +70,7 @@ class AppendCommand {
   void close_run();
 
   const Options options_;
-  std::string pass_;
+  std::string pass_, fence_;
   std::uint64_t next_offset_ = 0;
   std::string prefix_, key_;
   std::string keys_, fields_;                  ///< encoded words

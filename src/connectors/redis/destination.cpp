@@ -37,6 +37,7 @@ class RedisDestination final : public core::Destination {
     return result;
   }
 
+  void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
   Result<std::string> probe() override { return session_.probe(); }
 
  private:

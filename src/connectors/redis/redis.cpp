@@ -8,6 +8,7 @@ const Connector kConnector{
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::reader_group,
+    .placement = Connector::Placement::group,
     .can_peek = true,
     .summary = "Entries of a Redis or Valkey stream",
     .example = "redis://host:6379/stream",

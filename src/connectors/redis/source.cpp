@@ -30,13 +30,16 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr milliseconds kReplyTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kCommitWait{10};
+/// The processes of a cluster recognise what each other have committed, so claiming too early does no harm.
+constexpr milliseconds kClaimAfterInCluster{5'000};
 constexpr std::string_view kNewEntries = ">", kFirstId = "0-0";
 constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kReadGrowth = 8;
 constexpr unsigned kCounterBits = 20;  ///< of Origin::sequence; the others hold the time of the entry id
 
 struct SourceOptions : CommonOptions {
   std::string group;
-  milliseconds claim_after{60'000};
+  static constexpr milliseconds kDefaultClaimAfter{60'000};
+  milliseconds claim_after = kDefaultClaimAfter;
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
@@ -309,9 +312,13 @@ class RedisPeek final : public core::Source {
 
 class RedisSource final : public core::Source {
  public:
-  RedisSource(Server server, SourceOptions options) : session_(std::move(server)), options_(std::move(options)) {}
+  /// @param has_own_group no other application has members in it
+  RedisSource(Server server, SourceOptions options, bool has_own_group)
+      : session_(std::move(server)), options_(std::move(options)), has_own_group_(has_own_group) {}
 
   Result<void> run(core::Intake& intake) override {
+    if (has_own_group_ && intake.member() != core::Intake::Member::only && options_.claim_after == SourceOptions::kDefaultClaimAfter)
+      options_.claim_after = kClaimAfterInCluster;
     auto consumer = intake.checkpoint();
     bool resumes = !consumer.empty();
     if (consumer.empty()) {
@@ -333,7 +340,8 @@ class RedisSource final : public core::Source {
 
  private:
   Session session_;
-  const SourceOptions options_;
+  SourceOptions options_;
+  const bool has_own_group_;
 };
 
 }  // namespace
@@ -344,7 +352,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
   if (from.peek) return std::unique_ptr<core::Source>(std::make_unique<RedisPeek>(std::move(server), std::move(options.field)));
-  return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options)));
+  const bool has_own_group = options.group == from.reader;
+  return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options), has_own_group));
 }
 
 }  // namespace flexi::connectors::redis

@@ -82,6 +82,11 @@ Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<V
   return read_answer(until);
 }
 
+Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeout) {
+  if (!PQsendQuery(impl_->connection.get(), sql.c_str())) return lost(words_of(impl_->connection.get()));
+  return read_answer(std::chrono::steady_clock::now() + timeout);
+}
+
 Result<void> BlockingConnection::copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;

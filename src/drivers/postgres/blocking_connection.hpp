@@ -27,6 +27,8 @@ class BlockingConnection {
   /// One statement; binary results.
   /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the connection is of no use any more
   core::Result<Rows> ask(const std::string& sql, const std::vector<Value>& values, std::chrono::milliseconds patience);
+  /// Several statements without parameters, in one round trip; text results.
+  core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
   /// Runs COPY … FROM STDIN. @param next_chunk empty at the end
   core::Result<void> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
   /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <lz4.h>
-
 #include "stores/journal/tables.hpp"
 
 namespace flexi::stores::journal {
 
-using core::EndpointIdentity;
 using core::Result;
 
 namespace {
@@ -55,65 +52,12 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
   CREATE INDEX journal_attempts_by_time ON journal_attempts(flow, at);
 )"}};
 
-constexpr std::string EndpointIdentity::*kIdentityFields[] = {
-    &EndpointIdentity::name,    &EndpointIdentity::kind,  &EndpointIdentity::address,       &EndpointIdentity::base,
-    &EndpointIdentity::display, &EndpointIdentity::label, &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};
-
 }  // namespace
 
 std::span<const drivers::sqlite::Migration> migrations() { return kMigrations; }
 
 Result<bool> has_table(Connection& connection, std::string_view name) {
   return query(connection, "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", name).step();
-}
-
-std::string encode_targets(const std::vector<core::RowId>& targets) {
-  std::string bytes;
-  for (const auto target : targets) core::append_varint(bytes, target);
-  return bytes;
-}
-
-std::vector<core::RowId> decode_targets(std::string_view bytes) {
-  std::vector<core::RowId> targets;
-  for (core::ByteReader reader(bytes); reader.remaining() > 0;) targets.push_back(static_cast<core::RowId>(reader.varint()));
-  return targets;
-}
-
-std::string encode_identity(const EndpointIdentity& identity) {
-  std::string bytes;
-  for (const auto field : kIdentityFields) core::append_sized(bytes, identity.*field);
-  return bytes;
-}
-
-EndpointIdentity decode_identity(std::string_view bytes) {
-  EndpointIdentity identity;
-  core::ByteReader reader(bytes);
-  for (const auto field : kIdentityFields) identity.*field = reader.sized();
-  return identity;
-}
-
-std::vector<std::string> compress_batches(const core::Transaction& transaction) {
-  std::vector<std::string> all;
-  for (const auto& row : transaction.batches) {
-    const auto bytes = row.batch->bytes();
-    const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
-    auto& compressed = all.emplace_back(bound, '\0');
-    // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest acceleration reduces LZ4 to a copy.
-    constexpr int kSampleBytes = 16 << 10, kBulkAcceleration = 16, kHighestAcceleration = 65'537;
-    int acceleration = size > 4 * kSampleBytes ? kBulkAcceleration : 1;
-    if (acceleration > 1 && LZ4_compress_fast(bytes.data(), compressed.data(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)
-      acceleration = kHighestAcceleration;
-    compressed.resize(LZ4_compress_fast(bytes.data(), compressed.data(), size, bound, acceleration));
-  }
-  return all;
-}
-
-Result<core::Batch> decompress_batch(std::string_view compressed, std::int64_t bytes) {
-  const auto damaged = core::internal("a batch in the journal is damaged: restore a backup");
-  if (bytes < 0 || bytes > LZ4_MAX_INPUT_SIZE) return damaged;
-  std::string plain(bytes, '\0');
-  if (LZ4_decompress_safe(compressed.data(), plain.data(), static_cast<int>(compressed.size()), static_cast<int>(bytes)) != bytes) return damaged;
-  return core::Batch::parse(std::move(plain));
 }
 
 Result<core::Journal::Snapshot> load_snapshot(Connection& connection) {

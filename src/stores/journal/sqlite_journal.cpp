@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "stores/journal/sqlite_journal.hpp"
 
-#include <cstring>
 #include <mutex>
 
 #include "stores/journal/key_index.hpp"
@@ -15,23 +14,6 @@ using core::RowId;
 namespace {
 
 constexpr std::size_t kMaxHeldBytes = 8 << 20, kMaxPurgedKeys = 2048, kMaxIdleReaders = 4;
-
-core::BatchRow read_batch_row(const Statement& row) {
-  return {row.integer(0), offset_at(row, 1), offset_at(row, 2), decode_targets(row.text_view(3)), time_at(row, 4), row.text(5), row.integer(6)};
-}
-
-Result<core::BatchRow> read_whole_batch(const Statement& row) {
-  auto batch_row = read_batch_row(row);
-  FLEXI_TRY(auto batch, decompress_batch(row.text_view(7), batch_row.bytes));
-  if (batch.size() != batch_row.end - batch_row.first) return core::internal("a batch in the journal is incomplete: restore a backup");
-  batch_row.batch = std::make_shared<const core::Batch>(std::move(batch));
-  return batch_row;
-}
-
-core::HeldRow read_held(const Statement& row) {
-  return {row.integer(0),  row.integer(1), row.integer(2), row.text(3), static_cast<core::HeldRow::State>(row.integer(4)),
-          time_at(row, 5), row.integer(6), row.text(7),    row.text(8)};
-}
 
 /// The queries. Subclasses supply the connections.
 class SqliteJournal : public core::Journal {
@@ -76,18 +58,7 @@ class SqliteJournal : public core::Journal {
 
   Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override {
     FLEXI_TRY(const auto c, reader());
-    return collect(query(*c, "SELECT * FROM journal_attempts WHERE id = ? ORDER BY at, rowid", id), [](const Statement& row) {
-      return core::AttemptRow{
-          row.integer(0),
-          row.integer(1),
-          row.text(2),
-          row.integer(3),
-          time_at(row, 4),
-          std::chrono::microseconds(row.integer(5)),
-          static_cast<int>(row.integer(6)),
-          row.text(7),
-          row.text(8)};
-    });
+    return collect(query(*c, "SELECT * FROM journal_attempts WHERE id = ? ORDER BY at, rowid", id), read_attempt);
   }
 
   Result<std::vector<core::BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) override {
@@ -102,9 +73,7 @@ class SqliteJournal : public core::Journal {
         "WITH RECURSIVE widths(w) AS (VALUES(0) UNION ALL SELECT w + 1 FROM widths WHERE w < 62) "
         "SELECT flow, batch, low, high FROM widths CROSS JOIN journal_spans WHERE width = w AND low BETWEEN ?1 - (1 << w) AND ?1 AND high >= ?1";
     FLEXI_TRY(const auto c, reader());
-    return collect(query(*c, kSql, position / 4), [](const Statement& row) {
-      return core::SpanRow{row.integer(0), offset_at(row, 1), offset_at(row, 2) * 4, offset_at(row, 3) * 4 + 3};
-    });
+    return collect(query(*c, kSql, position / 4), read_span);
   }
 
   Result<std::vector<core::KeyRow>> find_keys(RowId flow, std::span<const std::string_view> ids) override {
@@ -132,23 +101,17 @@ class SqliteJournal : public core::Journal {
     return rows;
   }
 
-  Result<std::optional<core::DeliveryRow>> find_delivery(RowId flow, RowId cursor, Offset offset) override {
+  Result<std::optional<core::DeliveryRow>> find_delivery(RowId, RowId cursor, Offset offset) override {
     FLEXI_TRY(const auto c, reader());
-    auto row = query(*c, "SELECT first_offset, end_offset, at, outcomes FROM journal_deliveries WHERE cursor = ? AND end_offset > ? ORDER BY end_offset LIMIT 1",
-                     cursor, offset);
+    auto row = query(*c, "SELECT * FROM journal_deliveries WHERE cursor = ? AND end_offset > ? ORDER BY end_offset LIMIT 1", cursor, offset);
     FLEXI_TRY(const bool found, row.step());
-    if (!found || offset_at(row, 0) > offset) return std::nullopt;
-    return std::optional(core::DeliveryRow{flow, cursor, offset_at(row, 0), offset_at(row, 1), time_at(row, 2), row.text(3)});
+    if (!found || offset_at(row, 2) > offset) return std::nullopt;
+    return std::optional(read_delivery(row));
   }
 
   Result<std::vector<core::SeenRow>> load_seen(RowId source) override {
     FLEXI_TRY(const auto c, reader());
-    return collect(query(*c, "SELECT serial, ids FROM journal_seen WHERE source = ? ORDER BY serial", source), [source](const Statement& row) {
-      const auto bytes = row.text_view(1);
-      core::SeenRow seen{source, row.integer(0), std::vector<core::PositionId>(bytes.size() / sizeof(core::PositionId))};
-      std::memcpy(seen.ids.data(), bytes.data(), seen.ids.size() * sizeof(core::PositionId));
-      return seen;
-    });
+    return collect(query(*c, "SELECT * FROM journal_seen WHERE source = ? ORDER BY serial", source), read_seen);
   }
 
   Result<std::optional<FormerSource>> find_former_source(std::string_view action, std::string_view display) override {

@@ -3,7 +3,7 @@
 
 // The journal's tables. Format 1 is in schema.cpp.
 //
-// A batch is one row, compressed as one LZ4 block. Times are microseconds since 1970. A transaction of the journal is part of one SQLite
+// A batch is one row (see encoding.hpp). Times are microseconds since 1970. A transaction of the journal is part of one SQLite
 // transaction, so there is nothing to recover after a crash.
 
 #include <span>
@@ -13,6 +13,7 @@
 #include "core/journal.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/sqlite/database.hpp"
+#include "stores/journal/encoding.hpp"
 
 namespace flexi::stores::journal {
 
@@ -53,16 +54,14 @@ auto collect(Statement statement, Read read) -> core::Result<std::vector<decltyp
 inline core::Offset offset_at(const Statement& row, int column) { return static_cast<core::Offset>(row.integer(column)); }
 inline core::Timestamp time_at(const Statement& row, int column) { return core::from_unix_micros(row.integer(column)); }
 
-/// As varints.
-std::string encode_targets(const std::vector<core::RowId>& targets);
-std::vector<core::RowId> decode_targets(std::string_view bytes);
-/// As sized strings, in field order.
-std::string encode_identity(const core::EndpointIdentity& identity);
-core::EndpointIdentity decode_identity(std::string_view bytes);
-
-/// The compressed batches of a transaction. Separate from write(), so that it does not occupy the database's only writer.
-std::vector<std::string> compress_batches(const core::Transaction& transaction);
-core::Result<core::Batch> decompress_batch(std::string_view compressed, std::int64_t bytes);
+// Each reads the columns of its table, in their order.
+core::BatchRow read_batch_row(const Statement& row);
+core::Result<core::BatchRow> read_whole_batch(const Statement& row);
+core::HeldRow read_held(const Statement& row);
+core::SpanRow read_span(const Statement& row);
+core::DeliveryRow read_delivery(const Statement& row);
+core::SeenRow read_seen(const Statement& row);
+core::AttemptRow read_attempt(const Statement& row);
 
 /// Must run inside a transaction.
 core::Result<void> write(Connection& connection, const core::Transaction& transaction, const std::vector<std::string>& compressed);

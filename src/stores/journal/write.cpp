@@ -57,7 +57,7 @@ Result<void> write_batches(Connection& c, const Transaction& transaction, const 
                   .run());
   }
   for (const auto& row : transaction.seen) {
-    const Blob ids{{reinterpret_cast<const char*>(row.ids.data()), row.ids.size() * sizeof(core::PositionId)}};
+    const Blob ids{encode_ids(row.ids)};
     FLEXI_TRY(row.ids.empty() ? query(c, "DELETE FROM journal_seen WHERE source = ? AND serial = ?", row.source, row.serial).run()
                               : query(c, "INSERT INTO journal_seen VALUES(?, ?, ?)", row.source, row.serial, ids).run());
   }

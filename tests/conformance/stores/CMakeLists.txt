@@ -8,4 +8,4 @@ flexi_test(stores_conformance_test
           user_store_conformance.cpp mongo_under_test.cpp postgres_under_test.cpp
   LINKS flexi_mailbox ${stores} mongo::mongoc_shared PostgreSQL::PostgreSQL
   TIMEOUT 600)  # the first may wait for a server that is still being built
-flexi_test(journal_conformance SOURCES journal_conformance.cpp LINKS flexi_journal)
+flexi_test(journal_conformance SOURCES journal_conformance.cpp shared_journal_conformance.cpp LINKS flexi_journal PostgreSQL::PostgreSQL)

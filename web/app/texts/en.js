@@ -265,6 +265,7 @@ export const texts = {
     dead: (count) => `${count.toLocaleString()} dead ${count === 1 ? "letter" : "letters"}`,
     position: (position) => `Position: ${position}`,
     lastError: "Last error at",
+    owner: (name) => `on ${name}`,
     heldUntil: "The receiver asked to wait until",
     pause: "Pause",
     resume: "Resume",

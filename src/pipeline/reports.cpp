@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/reports.hpp"
+
+#include <algorithm>
+
+#include "core/timestamp.hpp"
+
+namespace flexi::pipeline {
+
+namespace {
+
+void visit_fields(SourceStatus& row, auto visit) {
+  visit(row.action), visit(row.source), visit(row.label), visit(row.state), visit(row.reason), visit(row.committed), visit(row.duplicates);
+  visit(row.last_loss), visit(row.last_loss_at), visit(row.is_input_wrong), visit(row.done), visit(row.total), visit(row.lag), visit(row.position);
+}
+
+void visit_fields(DestinationStatus& row, auto visit) {
+  visit(row.label), visit(row.failure), visit(row.delivered), visit(row.oldest), visit(row.last_error), visit(row.last_error_at), visit(row.held_until);
+}
+
+struct FieldWriter {
+  std::string& out;
+  void operator()(const std::string& text) const { core::append_sized(out, text); }
+  void operator()(core::Timestamp time) const { core::append_varint(out, core::to_unix_micros(time)); }
+  void operator()(std::optional<std::uint64_t> number) const { core::append_varint(out, number ? *number + 1 : 0); }
+  void operator()(auto number) const { core::append_varint(out, static_cast<std::uint64_t>(number)); }
+};
+
+struct FieldReader {
+  core::ByteReader& in;
+  void operator()(std::string& text) const { text = in.sized(); }
+  void operator()(core::Timestamp& time) const { time = core::from_unix_micros(static_cast<std::int64_t>(in.varint())); }
+  void operator()(std::optional<std::uint64_t>& number) const {
+    if (const auto stored = in.varint(); stored > 0) number = stored - 1;
+  }
+  template <class Number>
+  void operator()(Number& number) const {
+    number = static_cast<Number>(in.varint());
+  }
+};
+
+template <class Row>
+void append_report_rows(std::string& out, std::vector<Row> rows, auto is_left_out) {
+  std::erase_if(rows, is_left_out);
+  core::append_varint(out, rows.size());
+  for (auto& row : rows) {
+    std::string fields;
+    visit_fields(row, FieldWriter{fields});
+    core::append_sized(out, fields);
+  }
+}
+
+template <class Row>
+std::vector<Row> read_report_rows(core::ByteReader& report) {
+  std::vector<Row> rows;
+  for (auto count = report.varint(); count > 0 && !report.failed(); --count) {
+    core::ByteReader fields(report.sized());
+    visit_fields(rows.emplace_back(), FieldReader{fields});
+  }
+  return rows;
+}
+
+bool has_reader(const SourceStatus& row) { return row.state != SourceStatus::State::waiting && row.state != SourceStatus::State::paused; }
+
+void merge_source(std::vector<SourceStatus>& rows, SourceStatus other) {
+  const auto row = std::ranges::find(rows, other.label, &SourceStatus::label);
+  if (row == rows.end()) return rows.push_back(std::move(other));
+  if (!has_reader(*row) || other.state == SourceStatus::State::ended) return;
+  if (row->state == SourceStatus::State::ended) return void(*row = std::move(other));
+  row->owner += ", " + other.owner;
+  row->committed += other.committed, row->duplicates += other.duplicates, row->done += other.done, row->total += other.total;
+  if (other.lag) row->lag = std::max(row->lag.value_or(0), *other.lag);
+  if (other.last_loss_at > row->last_loss_at) row->last_loss = other.last_loss, row->last_loss_at = other.last_loss_at;
+  if (row->state == SourceStatus::State::failing) return;
+  row->state = other.state, row->reason = other.reason, row->is_input_wrong = other.is_input_wrong;
+}
+
+void merge_destination(std::vector<DestinationStatus>& rows, DestinationStatus other, const std::string& owner) {
+  const auto row = std::ranges::find_if(rows, [&other](auto& each) { return !each.parked && each.label == other.label; });
+  if (row == rows.end() || !row->owner.empty()) return;
+  other.action = row->action, other.destination = row->destination, other.counts = row->counts, other.paused = row->paused;
+  other.owner = owner, other.is_remote = true;
+  if (other.counts.pending == 0) other.oldest = {};
+  *row = std::move(other);
+}
+
+}  // namespace
+
+std::string encode_report(const Status& local) {
+  std::string out;
+  append_report_rows(out, local.sources, [](auto& row) { return !has_reader(row); });
+  append_report_rows(out, local.destinations, [](auto& row) { return row.owner.empty() || row.parked; });
+  return out;
+}
+
+void merge_reports(Status& local, const core::Members& members, const core::NodeRow& self) {
+  for (auto& row : local.sources)
+    if (has_reader(row)) row.owner = self.name;
+  for (const auto& node : members.nodes) {
+    local.nodes.push_back({node.name, node.id == self.id, node.expired, node.expired ? 0 : std::ranges::count(members.leases, node.id, &core::LeaseRow::node)});
+    if (node.expired || node.id == self.id) continue;
+    core::ByteReader report(node.report);
+    for (auto& row : read_report_rows<SourceStatus>(report)) row.owner = node.name, merge_source(local.sources, std::move(row));
+    for (auto& row : read_report_rows<DestinationStatus>(report)) merge_destination(local.destinations, std::move(row), node.name);
+  }
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What only the owner of an endpoint knows, such as why it is failing, reaches the other processes in NodeRow::report.
+//
+// Format, in the primitives of core/bytes.hpp: the sources, then the destinations, each as a count and one string per row. A row lists the fields
+// in the order of visit_fields(); a later release may append some.
+
+#include "core/shared_journal.hpp"
+#include "pipeline/status.hpp"
+
+namespace flexi::pipeline {
+
+/// @param local the status of this process's own tasks
+std::string encode_report(const Status& local);
+/// Adds the other processes and their tasks to `local`. The readers of one source become one row.
+void merge_reports(Status& local, const core::Members& members, const core::NodeRow& self);
+
+}  // namespace flexi::pipeline

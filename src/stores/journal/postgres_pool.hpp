@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <map>
+#include <mutex>
+#include <thread>
+
+#include "drivers/postgres/blocking_connection.hpp"
+#include "drivers/postgres/conninfo.hpp"
+#include "stores/journal/postgres_journal.hpp"
+#include "stores/journal/postgres_sql.hpp"
+
+namespace flexi::stores::journal {
+
+/// The connections to the journal's primary server. Nothing outlasts a transaction on them, so a pooler may stand in between.
+/// Lifetime/threads: any thread
+class ConnectionPool {
+ public:
+  /// The heartbeat has a connection of its own. While that finds the server unreachable, all other calls fail at once.
+  enum class Lane { work, heartbeat };
+
+  ConnectionPool(pg::Conninfo info, const JournalOptions& options);
+
+  /// One statement. On the work lane, it is part of this thread's transaction, if there is one.
+  core::Result<pg::Rows> ask(const std::string& sql, const Parameters& parameters, Lane lane = Lane::work);
+  /// Begins a transaction of this thread, which waits for the flows' locks. @param flows empty: all
+  core::Result<void> begin(std::span<const core::RowId> flows);
+  /// These do nothing if this thread has no transaction.
+  core::Result<void> commit();
+  void roll_back();
+  /// As probe_shared().
+  core::Result<std::string> probe();
+  /// That of the journal when it was first connected.
+  std::string epoch() const;
+
+ private:
+  using Connection = std::unique_ptr<pg::BlockingConnection>;
+  using Clock = std::chrono::steady_clock;
+
+  core::Result<Connection> dial(Lane lane);
+  /// Also creates the tables.
+  core::Result<Connection> connect(Lane lane);
+  core::Result<Connection> take();
+  /// @param connection null: it could not be opened
+  void put_back(Connection connection);
+  pg::BlockingConnection* transaction_connection() const;
+  Connection end_transaction();
+  core::Result<pg::Rows> ask_on_heartbeat_lane(const std::string& sql, const Parameters& parameters);
+  core::Error explain(core::Error error, std::string_view sqlstate) const;
+
+  const pg::Conninfo info_;
+  const std::size_t limit_;
+  const std::chrono::milliseconds stall_time_;  ///< after which a silent server, or a lock's silent holder, is given up
+  std::atomic<std::size_t> last_host_ = 0;
+  std::atomic<bool> unreachable_ = false;
+
+  std::mutex heartbeat_mutex_;
+  Connection heartbeat_;
+
+  mutable std::mutex mutex_;  ///< the remaining members
+  std::condition_variable returned_;
+  std::vector<std::pair<Connection, Clock::time_point>> idle_;  ///< the last is used first
+  std::size_t busy_ = 0;
+  std::map<std::thread::id, Connection> transactions_;
+  std::string epoch_;
+};
+
+/// Creates the tables if there are none. @return the journal's epoch
+core::Result<std::string> ensure_schema(pg::BlockingConnection& connection);
+
+}  // namespace flexi::stores::journal

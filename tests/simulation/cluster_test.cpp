@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+// Three processes on one shared journal, in seeded schedules. They crash, freeze in the middle of a step, are cut off, lose the answers to their
+// commits and are restarted, and so is their database.
+#include <gmock/gmock.h>
+
+#include <numeric>
+
+#include "pipeline/assignment.hpp"
+#include "tests/simulation/shared_fakes.hpp"
+
+namespace flexi::simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+class ClusterWorld {
+ public:
+  struct Defects {
+    bool journal_ignores_fences = false, destination_ignores_fences = false;
+  };
+
+  ClusterWorld(std::uint64_t seed, Defects defects) : random_(seed), defects_(defects) {
+    database_.checks_fences = !defects.journal_ignores_fences;
+    database_.observe = [this](auto& transaction) { observe(transaction); };
+    for (std::uint64_t i = 0; i < 3; ++i) start(nodes_.emplace_back(database_, 3 * seed + i));
+  }
+  ~ClusterWorld() {
+    for (auto& node : nodes_) node.link.is_cut = true, node.pipeline.reset();
+  }
+
+  /// @return the first violation; empty if there is none
+  std::string run() {
+    for (int event = 0; event < 60; ++event) random_event();
+    faulty_ = false;
+    for (auto& node : nodes_) node.link.is_cut = false;
+    for (int rounds = 0; rounds < 80 && !is_complete(); ++rounds) pass(500ms);
+    check(is_complete(), "messages are lost, or the counts differ");
+    check(table_ == journal_order_, "the destination differs from the journal");
+    return violation_;
+  }
+
+ private:
+  static constexpr int kPerInput = 8;
+  enum Input { table = 0, group = 100, caller = 200 };
+
+  struct Node {
+    Node(SharedDatabase& database, std::uint64_t seed) : scheduler(seed), link(database) {}
+    ManualScheduler scheduler;
+    JournalLink link;
+    bool is_frozen = false;
+    std::unique_ptr<pipeline::Pipeline> pipeline{};
+  };
+
+  /// Appends whatever it is given from the offset that it read when it was opened, like a table with a cursor row.
+  struct FencedTable final : core::Destination {
+    FencedTable(ClusterWorld& owner, Node& host) : world(owner), node(host) {}
+    void set_fence(std::string_view, std::uint64_t given) override { token = given; }
+    std::size_t max_batch_records() const override { return 3; }
+    Result<void> deliver(const core::Delivery& delivery) override {
+      if (!next) next = world.next_offset_, world.fence_ = std::max(world.fence_, token);
+      world.stall(node);
+      if (token < world.fence_ && !world.defects_.destination_ignores_fences) return core::unavailable("fenced");
+      for (auto& record : delivery.records) {
+        if (record.offset >= *next) world.table_.push_back(std::stoi(std::string(record.record.value_bytes()))), next = world.next_offset_ = record.offset + 1;
+        record.stored = true;
+      }
+      return core::ok();
+    }
+    ClusterWorld& world;
+    Node& node;
+    std::uint64_t token = 0;
+    std::optional<std::uint64_t> next;
+  };
+
+  bool fault(unsigned percent) { return faulty_ && random_() % 100 < percent; }
+  void check(bool holds, const char* violation) {
+    if (!holds && violation_.empty()) violation_ = violation;
+  }
+
+  void start(Node& node) {
+    static runtime::Metrics metrics;
+    node.link.is_cut = false;
+    node.link.loses_answer = [this] { return fault(8); };
+    node.link.stall = [this, &node] { stall(node); };
+    pipeline::FlowSpec flow{.action = "orders"};
+    flow.sources = {scripted_source(named("orders", "table"), false, [this](auto& intake) { return read_table(intake); }),
+                    scripted_source(named("orders", "group"), true, [this](auto& intake) { return read_group(intake); })};
+    flow.sources[1].has_group = true;
+    const auto reopen = [this, &node]() -> Result<std::unique_ptr<core::Destination>> {
+      return std::unique_ptr<core::Destination>(new FencedTable(*this, node));
+    };
+    flow.destinations = {{.identity = named("orders", "out"), .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
+    node.pipeline =
+        pipeline::Pipeline::open({node.link, node.scheduler, runtime::LogSink::none(), metrics, {}, &node.link, {"node", "host", 3s, random_()}}).value();
+    check(node.pipeline->configure({flow}).has_value(), "the flow cannot be configured");
+    node.pipeline->start_sources();
+  }
+
+  // A run cannot block, so it ends with an error whenever it has nothing more to read.
+  Result<void> read_table(core::Intake& intake) {
+    intake.report_connected();
+    const int next = intake.checkpoint().empty() ? 0 : std::stoi(intake.checkpoint());
+    if (next >= kPerInput) return core::ok();
+    intake.add({.value = std::to_string(table + next)}, {"table", static_cast<std::uint64_t>(next)});
+    intake.push(std::to_string(next + 1));
+    return core::unavailable("that is all for now");
+  }
+  /// No acknowledgement ever arrives, so the server hands each record to any member, again and again.
+  Result<void> read_group(core::Intake& intake) {
+    intake.report_connected();
+    const auto number = faulty_ ? random_() % kPerInput : next_in_group_++ % kPerInput;
+    intake.add({.value = std::to_string(group + number)}, {"group", number});
+    intake.push();
+    return core::unavailable("that is all for now");
+  }
+  void call() {
+    auto& node = nodes_[random_() % nodes_.size()];
+    if (node.is_frozen || answered_ == kPerInput) return;
+    const int message = caller + answered_;
+    node.pipeline->publish({.id = core::MessageId::parse(std::to_string(message)).value(), .action = "orders", .payload = core::Json{std::to_string(message)}},
+                           {}, [this, message](Result<core::Reply> reply) {
+                             if (!reply) return;
+                             check(std::ranges::count(journal_order_, message) == 1, "a caller is answered before the commit");
+                             answered_ = std::max(answered_, message - caller + 1);
+                           });
+  }
+
+  void observe(const core::Transaction& transaction) {
+    for (const auto& row : transaction.batches)
+      for (std::size_t i = 0; i < row.batch->size(); ++i) {
+        const int message = std::stoi(std::string((*row.batch)[i].record.value_bytes()));
+        check(std::ranges::count(journal_order_, message) == 0, "a message is in the journal twice");
+        check(message == table || message >= group || std::ranges::count(journal_order_, message - 1) == 1, "a row has overtaken another");
+        journal_order_.push_back(message);
+      }
+  }
+
+  bool is_complete() {
+    const auto counts = database_.rows.real->load().value().cursors.at(0).counts;
+    return counts.accepted == 3 * kPerInput && counts.delivered == counts.accepted && counts.pending == 0 && answered_ == kPerInput;
+  }
+
+  void pass(std::chrono::milliseconds time) {
+    database_.now += time;
+    for (auto& node : nodes_) node.scheduler.advance(time);
+    call();
+    for (int steps = 0, idle = 0; idle < 6 && steps < 1000; ++steps) {
+      auto& node = nodes_[random_() % nodes_.size()];
+      idle = !node.is_frozen && node.scheduler.run_one() ? 0 : idle + 1;
+    }
+  }
+
+  /// The process freezes within a step, for longer than its lease.
+  void stall(Node& node) {
+    if (std::ranges::any_of(nodes_, &Node::is_frozen) || !fault(10)) return;
+    node.is_frozen = true;
+    for (int i = 0; i < 10; ++i) pass(500ms);
+    node.is_frozen = false;
+  }
+
+  void random_event() {
+    auto& node = nodes_[random_() % nodes_.size()];
+    if (const bool crashes = fault(4); crashes || fault(3)) {
+      node.link.is_cut |= crashes;
+      node.pipeline.reset();
+      start(node);
+    } else if (fault(node.link.is_cut ? 30 : 5)) {
+      node.link.is_cut ^= true;
+    } else if (fault(3)) {
+      database_.restart();
+    }
+    pass(std::chrono::milliseconds(100 + random_() % 600));
+  }
+
+  std::mt19937_64 random_;
+  const Defects defects_;
+  SharedDatabase database_;
+  std::deque<Node> nodes_;
+  std::vector<int> journal_order_, table_;
+  std::uint64_t next_offset_ = 0, fence_ = 0, next_in_group_ = 0;
+  int answered_ = 0;
+  bool faulty_ = true;
+  std::string violation_;
+};
+
+TEST(ClusterSimulation, RandomSchedulesLoseAndDoubleNothing) {
+  const char *first_text = std::getenv("FLEXI_SIMULATION_SEED"), *count_text = std::getenv("FLEXI_SIMULATION_SCHEDULES");
+  const std::uint64_t first = first_text ? std::stoull(first_text) : 0, count = count_text ? std::stoull(count_text) : 60;
+  for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(ClusterWorld(seed, {}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+}
+
+bool any_schedule_fails_with(ClusterWorld::Defects defects) {
+  for (std::uint64_t seed = 0; seed < 60; ++seed)
+    if (!ClusterWorld(seed, defects).run().empty()) return true;
+  return false;
+}
+
+TEST(ClusterSimulation, CatchesAJournalWithoutFences) { EXPECT_TRUE(any_schedule_fails_with({.journal_ignores_fences = true})); }
+TEST(ClusterSimulation, CatchesADestinationWithoutAFence) { EXPECT_TRUE(any_schedule_fails_with({.destination_ignores_fences = true})); }
+
+TEST(Assignment, EndpointsSpreadEvenlyAndStayWhereTheyAre) {
+  std::vector<core::RowId> all(7);
+  std::iota(all.begin(), all.end(), 1);
+  core::Members members{.nodes = {{.id = "a", .offered = all}, {.id = "b", .offered = all}, {.id = "c", .offered = all, .silent_for = 3s}}};
+  for (const auto endpoint : all) members.leases.push_back({endpoint, 0, "a"});
+  const auto loads = [&members] {
+    std::map<std::string, int> counts;
+    for (const auto& [endpoint, node] : pipeline::assign(members, 2s)) members.leases[endpoint - 1].node = node, ++counts[node];
+    return std::tuple(counts["a"], counts["b"], counts["c"]);
+  };
+  EXPECT_EQ(loads(), std::tuple(4, 3, 0));
+  members.nodes[2].silent_for = 0s;
+  EXPECT_EQ(loads(), std::tuple(3, 2, 2));
+  const auto settled = pipeline::assign(members, 2s);
+  for (const auto& lease : members.leases) EXPECT_EQ(settled.at(lease.endpoint), lease.node);
+  members.nodes[0].expired = true;
+  EXPECT_EQ(loads(), std::tuple(0, 4, 3));
+}
+
+}  // namespace
+}  // namespace flexi::simulation
