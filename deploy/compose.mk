@@ -7,7 +7,13 @@ SERVICE ?=
 COMPOSE ?= $(if $(shell docker compose version 2>/dev/null),docker compose,docker-compose)
 # A further Compose file of your own, over ours.
 OVERRIDE ?=
-STACK_OF_CONTAINERS = $(COMPOSE) -p flexiconnect -f deploy/compose.yaml $(addprefix -f ,$(OVERRIDE))
+# yes: brokers run the flows in the file FLOWS, with their journal in PostgreSQL. Also for swarm.mk.
+SHARED_JOURNAL ?= no
+FLOWS ?= deploy/shared-journal/flows.toml
+with_journal = $(if $(filter yes,$(SHARED_JOURNAL)),$(1),$(if $(filter-out no,$(SHARED_JOURNAL)),$(error SHARED_JOURNAL must be yes or no)))
+flows_file = $(if $(call with_journal,yes),$(abspath $(or $(wildcard $(FLOWS)),$(error FLOWS: there is no file $(FLOWS)))))
+flows_digest = $(if $(flows_file),$(firstword $(shell cat $(flows_file) deploy/shared-journal/create-database | cksum)))
+STACK_OF_CONTAINERS = $(COMPOSE) -p flexiconnect $(addprefix -f ,deploy/compose.yaml $(call with_journal,deploy/shared-journal/compose.yaml) $(OVERRIDE))
 SECRETS ?= deploy/secrets
 OWN_IMAGES := broker-service authentication-service logger-service mail-service listener-service front-end micro-caddy
 WAIT ?= 300
@@ -22,6 +28,8 @@ $(CONTAINER_TARGETS): export TAG := $(TAG)
 $(CONTAINER_TARGETS): export SECRETS_FOLDER := $(abspath $(SECRETS))
 $(CONTAINER_TARGETS): export BROKER_URL := $(or $(BROKER_URL),$(call url_of,$(BACKEND)))
 $(CONTAINER_TARGETS): export ORIGINS := $(or $(ORIGINS),$(call url_of,$(SITE)))
+$(CONTAINER_TARGETS): export FLOWS_FILE := $(flows_file)
+$(CONTAINER_TARGETS): export FLOWS_DIGEST := $(flows_digest)
 $(CONTAINER_TARGETS): export DOCKER_BUILDKIT := 1
 $(CONTAINER_TARGETS): export COMPOSE_DOCKER_CLI_BUILD := 1
 
@@ -29,12 +37,13 @@ $(CONTAINER_TARGETS): export COMPOSE_DOCKER_CLI_BUILD := 1
 
 secrets: ## make the secrets of deploy/compose.yaml that are missing, in deploy/secrets
 	@deploy/make-secrets $(SECRETS)
+	@$(call with_journal,deploy/make-secrets $(SECRETS) journal)
 
 images: ## build all images as flexiconnect/<service>:latest (REGISTRY=… TAG=… for other names)
 	@for image in $(OWN_IMAGES); do echo "$(IMAGES)/$$image:$(TAG)"; \
 	  docker build --file deploy/Dockerfile --target $$image --build-arg VERSION=$(TAG) --tag $(IMAGES)/$$image:$(TAG) . || exit 1; done
 
-up: secrets ## start everything in containers, with the images that are there, and wait until all is healthy
+up: secrets ## start everything in containers, with the images that are there, and wait until all is healthy (SHARED_JOURNAL=yes FLOWS=… with flows)
 	$(STACK_OF_CONTAINERS) up -d --no-build
 	@deploy/compose-wait $(WAIT) $(STACK_OF_CONTAINERS)
 

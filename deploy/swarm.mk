@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The cluster: deploy/swarm.yml on Docker Swarm; docs/deployment/swarm.md says what each of these promises. IMAGES, TAG, SECRETS and WAIT are compose.mk's.
+# The cluster: deploy/swarm.yml on Docker Swarm; docs/deployment/swarm.md says what each of these promises. IMAGES, TAG, SECRETS, WAIT, SHARED_JOURNAL and FLOWS are compose.mk's.
 STACK ?= flexiconnect
 PUBLISH_MODE ?= ingress
 FILES ?=
@@ -20,6 +20,8 @@ swarm-deploy: export TAG := $(TAG)
 swarm-deploy: export STACK := $(STACK)
 swarm-deploy: export BROKER_URL := $(or $(BROKER_URL),$(call url_of,$(BACKEND)))
 swarm-deploy: export ORIGINS := $(or $(ORIGINS),$(call url_of,$(SITE)))
+swarm-deploy: export FLOWS_FILE := $(flows_file)
+swarm-deploy: export FLOWS_DIGEST := $(flows_digest)
 swarm-deploy: export PUBLISH_MODE := $(PUBLISH_MODE)
 swarm-deploy: export PROXY_ENDPOINT := $(PROXY_ENDPOINT)
 swarm-deploy: export PROXY_ORDER := $(PROXY_ORDER)
@@ -37,9 +39,10 @@ swarm-join-token: ## print the command with which another machine joins (ROLE=wo
 
 swarm-secrets: ## make those of the stack's secrets that the swarm lacks, from the files in deploy/secrets (SECRETS= for another folder)
 	@deploy/swarm-secrets $(STACK) $(SECRETS)
+	@$(call with_journal,deploy/swarm-secrets $(STACK) $(SECRETS) journal)
 
-swarm-deploy: swarm-secrets ## start the stack, or bring a running one to this file (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host), and wait until all runs
-	docker stack deploy --prune $(RESOLVE) $(foreach file,deploy/swarm.yml $(FILES),--compose-file $(file)) $(STACK)
+swarm-deploy: swarm-secrets ## start the stack, or bring a running one to this file (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host SHARED_JOURNAL=yes), and wait until all runs
+	docker stack deploy --prune $(RESOLVE) $(foreach file,deploy/swarm.yml $(call with_journal,deploy/shared-journal/swarm.yml) $(FILES),--compose-file $(file)) $(STACK)
 	@deploy/swarm-wait $(STACK) $(WAIT)
 
 swarm-scale: ## let N=… tasks of SERVICE=… run, and wait until they do

@@ -6,12 +6,15 @@ One node's tasks are reached by their own addresses and by ports of the node, be
 addresses and the routing mesh are made of; tools/test-containers says so in its last lines.
 """
 
+import datetime
+import itertools
 import json
 import pathlib
 import time
 
 import open_loop
 import pytest
+from shared_flow import SharedFlow
 from swarm import KEPT, PAGE, SERVICES, STACK, Cluster, eventually
 
 LOG = {"action": "log", "ack": "stored", "log": {"name": "event", "data": "hello"}}
@@ -162,6 +165,58 @@ def test_a_broken_image_is_rolled_back_by_itself(cluster, how):
     assert cluster.image_of("logger-service") == "flexiconnect/logger-service:one"
     assert before <= {container.name for container in cluster.first.containers("logger-service")}, "the tasks that worked were left alone"
     nothing_lost(load)
+
+
+@pytest.fixture
+def shared_flow(cluster):
+    """Adds the shared journal to the running stack, whose PostgreSQL volume exists already, and removes it afterwards."""
+    def in_postgres(*command):
+        [server] = cluster.first.containers("postgres")
+        return cluster.first.docker("exec", server.name, *command)
+
+    flow = SharedFlow(in_postgres, cluster.folder)
+    cluster.make("swarm-deploy", "TAG=one", *flow.settings)
+    yield flow
+    cluster.make("swarm-deploy", "TAG=one")
+    assert f"{STACK}_journal-setup" not in cluster.first.docker("service", "ls")
+    eventually(lambda: cluster.call("POST", "/handle", LOGIN)[0] == 202, "a login without the shared journal")
+
+
+def test_a_flow_survives_a_killed_task_and_a_rolling_update(cluster, shared_flow):
+    def brokers():
+        return {container.name for container in cluster.first.containers("broker-service")}
+
+    def owner(label):
+        """An owner is HOST/PID, and a task's host name is its container's id."""
+        status, said = cluster.call("GET", "/system")
+        rows = said["data"]["sources"] + said["data"]["destinations"] if status == 200 else []
+        return {row.get("owner", "").partition("/")[0] for row in rows if row["label"] == label} & brokers()
+
+    shared_flow.expect_journal_role()
+    password = (cluster.folder / "secrets/journal_password").read_text().strip()
+    for service in ("broker-service", "listener-service", "journal-setup"):
+        assert password not in cluster.first.docker("service", "inspect", f"{STACK}_{service}"), service
+    assert cluster.first.containers("broker-service")[0].ran("getent", "hosts", "mail-service").returncode != 0
+
+    with shared_flow.feeding():
+        shared_flow.expect_progress()
+        for label in ("orders@outbox", "orders@inbox"):
+            [victim] = eventually(lambda label=label: owner(label), f"an owner of {label}")
+            cluster.first.docker("kill", "--signal", "KILL", victim)
+            began = time.monotonic()
+            shared_flow.expect_progress()
+            print(f"\nthe flow resumed {time.monotonic() - began:.0f} s after the owner of {label} was killed", flush=True)
+            eventually(lambda victim=victim: len(brokers() - {victim}) == 2, "another task in its place", 120)
+            cluster.wait_until_all_run()
+        before = brokers()
+        cluster.make("swarm-update", "SERVICE=broker-service", "TAG=two")
+        eventually(lambda: not before & brokers(), "the old tasks have ended")
+        shared_flow.expect_progress()
+    print(f"{shared_flow.expect_each_once_in_order()} rows arrived once and in order", flush=True)
+
+    beats = eventually(lambda: cluster.entries("heartbeat"), "an entry of the example flow", 90, 2)
+    times = sorted(map(datetime.datetime.fromisoformat, beats))
+    assert all(later - earlier == datetime.timedelta(minutes=1) for earlier, later in itertools.pairwise(times)), beats
 
 
 def test_a_node_that_is_cut_off_and_returns(cluster):

@@ -7,6 +7,7 @@ import time
 
 import httpx
 import pytest
+from shared_flow import SharedFlow
 from stack import DATABASES, EVERYTHING, PARTS, docker
 from waiting import eventually
 
@@ -174,3 +175,25 @@ def test_push_reaches_a_registry(stack):
     said = stack.make("push", "REGISTRY=127.0.0.1:1/flexi", "TAG=7", check=False)
     assert "127.0.0.1:1/flexi/front-end:7" in docker("images", "--format", "{{.Repository}}:{{.Tag}}")
     assert "connection refused" in said
+
+
+def test_the_shared_journal_is_added_to_an_existing_volume(stack, broker):
+    flow = SharedFlow(lambda *command: docker("exec", stack.container("postgres"), *command), stack.folder)
+    try:
+        stack.make("up", *flow.settings)
+        flow.expect_journal_role()
+        with flow.feeding():
+            flow.expect_progress()
+            docker("rm", "--force", stack.container("broker-service"), stack.container("journal-setup"))
+            stack.make("up", *flow.settings)
+            flow.expect_progress()
+        flow.expect_each_once_in_order()
+        eventually(lambda: stored(broker, "heartbeat"), "an entry of the example flow", 90, 1)
+        password = (stack.secrets / "journal_password").read_text().strip()
+        for service in ("broker-service", "listener-service", "journal-setup", "postgres"):
+            assert password not in docker("inspect", stack.container(service)) + docker("logs", stack.container(service)), service
+    finally:
+        stack.make("down", *flow.settings)
+        for file in stack.secrets.glob("journal_*"):
+            file.unlink()
+        stack.make("up")

@@ -42,16 +42,17 @@ def complaints(text):
     return done.stdout.splitlines()
 
 
-def rendered(folder):
-    """The example overlay, as kustomize renders it with secrets made for it; without kubectl, the base's files as they are."""
+def rendered(folder, name="example"):
+    """An overlay, as kustomize renders it with secrets made for it; without kubectl, the base's files as they are."""
     shutil.copytree(FOLDER, folder / "kubernetes", ignore=shutil.ignore_patterns("secrets"))
-    overlay = folder / "kubernetes/overlays/example"
-    (overlay / "secrets").mkdir()
-    for name in SECRETS:
-        (overlay / "secrets" / name).write_text("x" * 32)
+    overlays = folder / "kubernetes/overlays"
+    for overlay, secrets in (("example", SECRETS), ("shared-journal", ("journal_url",))):
+        (overlays / overlay / "secrets").mkdir()
+        for secret in secrets:
+            (overlays / overlay / "secrets" / secret).write_text("x" * 32)
     if cannot_render():
         return "---\n".join(path.read_text() for path in sorted((FOLDER / "base").glob("*.yaml")) if path.name != "kustomization.yaml")
-    done = subprocess.run(["kubectl", "kustomize", str(overlay)], capture_output=True, text=True, timeout=60)
+    done = subprocess.run(["kubectl", "kustomize", str(overlays / name)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stderr
     return done.stdout
 

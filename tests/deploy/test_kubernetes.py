@@ -135,7 +135,7 @@ def test_every_variable_is_a_setting(all_of, workloads):
     known = set(re.findall(r"\b[A-Z][A-Z_]+\b", settings_of_the_program()))
     used = {each["name"] for workload in workloads.values() for each in container(workload)["env"]}
     used |= {name for (kind, _), each in all_of.items() if kind == "ConfigMap" for name in each["data"]}
-    used |= {literal.split("=", 1)[0] for path in FOLDER.rglob("kustomization.yaml") for each in yaml.safe_load(path.read_text()).get("configMapGenerator", []) for literal in each["literals"]}
+    used |= {literal.split("=", 1)[0] for path in FOLDER.rglob("kustomization.yaml") for each in yaml.safe_load(path.read_text()).get("configMapGenerator", []) for literal in each.get("literals", [])}
     assert len(used) > 12 and all(name.startswith(OURS) for name in used)
     # X_FILE names a file that has X.
     assert {name for name in used if name not in known and name.removesuffix("_FILE") not in known} == set()
