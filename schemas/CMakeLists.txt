@@ -28,3 +28,4 @@ endfunction()
 flexi_protobuf(flexi_grpc_schemas ROOT ${CMAKE_CURRENT_SOURCE_DIR}
   FILES logs.proto flexiconnect/v1/flexiconnect.proto google/rpc/status.proto google/rpc/error_details.proto
         grpc/health/v1/health.proto grpc/reflection/v1/reflection.proto grpc/reflection/v1alpha/reflection.proto)
+flexi_protobuf(flexi_otlp_schema ROOT ${CMAKE_CURRENT_SOURCE_DIR} FILES opentelemetry/logs.proto)

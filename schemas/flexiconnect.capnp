@@ -60,6 +60,7 @@ struct LogEntry {
   name @0 :Text;
   data @1 :Text;
   severity @2 :Text;  # in your words: "error"; empty: none
+  fields @3 :Text;  # a JSON object, by whose members readers can filter; empty: none
 }
 
 struct Credentials {

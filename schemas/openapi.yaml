@@ -382,6 +382,7 @@ paths:
         - {name: until, in: query, description: Older than this, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
         - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
+        - $ref: "#/components/parameters/Field"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
       responses:
@@ -444,6 +445,7 @@ paths:
         - {name: until, in: query, description: Older than this, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
         - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
+        - $ref: "#/components/parameters/Field"
       responses:
         "200":
           description: The number
@@ -481,6 +483,7 @@ paths:
         - {name: q, in: query, description: As of `GET /logs`, schema: {type: string}, example: kind}
         - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
+        - $ref: "#/components/parameters/Field"
       responses:
         "200":
           description: Events until one side closes
@@ -1762,6 +1765,12 @@ components:
       description: Exactly this severity, or one of several with commas between
       schema: {type: string, maxLength: 1024}
       example: error,fatal
+    Field:
+      name: field
+      in: query
+      description: Entries whose field NAME has exactly this VALUE. Several, with commas between, must all hold
+      schema: {type: string, maxLength: 1024}
+      example: user=ada,status=500
     Id:
       name: id
       in: path
@@ -2097,6 +2106,7 @@ components:
         name: {type: string}
         data: {type: string}
         severity: {type: string, maxLength: 1024, description: "In your words; missing or empty: none", examples: [error]}
+        fields: {description: "An object, by whose members readers can filter", examples: [{user: ada}]}
     Mail:
       type: object
       required: [to, subject]
@@ -2140,6 +2150,7 @@ components:
         name: {type: string}
         data: {type: string}
         severity: {type: string, description: Where its sender gave one}
+        fields: {type: object, description: "Where it has any. Nested objects are flattened, with dots in the names"}
         created_at: {type: string, format: date-time, description: When the broker accepted the message}
         updated_at: {type: string, format: date-time}
         way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: By which it came}
@@ -2484,6 +2495,7 @@ components:
           position: {type: string, description: "Where it continues, if FlexiConnect stores that"}
           lag: {type: integer, minimum: 0, description: "Unread messages, if its server tells"}
           lag_bytes: {type: integer, minimum: 0, description: Unread bytes of files}
+          retained_bytes: {type: integer, minimum: 0, description: The WAL that PostgreSQL keeps for its replication slot}
           per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
           last_loss: {type: string, description: The latest report of messages that were removed before they were read}
           last_loss_at: {type: string, format: date-time}

@@ -31,6 +31,15 @@ struct TextFilter {
   bool holds(const LogEntry& entry) const { return std::find(values.begin(), values.end(), entry.*field.text) != values.end(); }
 };
 
+/// Entries that have a field with a certain value.
+struct FieldFilter {
+  std::vector<std::string> spellings;  ///< LogEntry::fields contains one of them
+
+  bool holds(const LogEntry& entry) const {
+    return std::any_of(spellings.begin(), spellings.end(), [&entry](auto& spelling) { return entry.fields.find(spelling) != std::string::npos; });
+  }
+};
+
 struct LogQuery {
   std::optional<std::string> name{};  ///< exactly this name
   std::string q{};                    ///< terms that name or data must hold (runtime/text/search_terms.hpp); empty: all
@@ -40,6 +49,7 @@ struct LogQuery {
   std::vector<TextFilter> texts{};    ///< all of them
   unsigned limit = 50;                ///< 1 to 500
   std::string cursor{};               ///< `next` of the page before; empty: the first page
+  std::vector<FieldFilter> fields{};  ///< all of them
 };
 
 struct LogPage {

@@ -28,14 +28,18 @@ struct Credentials {
 };
 inline constexpr TextField<Credentials> kCredentialsTexts[] = {{"email", &Credentials::email}, {"password", &Credentials::password}};
 
-/// Payload of action "log". Its extra texts are short, and readers ask for entries by them.
+/// Payload of action "log".
 struct LogEntry {
   std::string name;
   std::string data;
   std::string severity{};  ///< in the sender's words
+  std::string fields{};    ///< a JSON object; the logger stores it in the form of services/logger/log_fields.hpp
   friend bool operator==(const LogEntry&, const LogEntry&) = default;
 };
-inline constexpr TextField<LogEntry> kLogTexts[] = {{"name", &LogEntry::name}, {"data", &LogEntry::data}, {"severity", &LogEntry::severity, true}};
+inline constexpr TextField<LogEntry> kLogTexts[] = {
+    {"name", &LogEntry::name}, {"data", &LogEntry::data}, {"severity", &LogEntry::severity, true}, {"fields", &LogEntry::fields, true}};
+/// Whether it is a short extra text, which stores index and readers filter by.
+constexpr bool is_label(const TextField<LogEntry>& field) { return field.extra && field.text != &LogEntry::fields; }
 
 /// A file that goes with a mail.
 struct Attachment {

@@ -79,6 +79,8 @@ class Intake {
   virtual void report_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
   /// How many records the server has that are not read yet, if it can tell without being asked.
   virtual void report_lag(std::uint64_t /*records*/) {}
+  /// How much the server must keep on its disk because of this reader.
+  virtual void report_retained(std::uint64_t /*bytes*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
   virtual void report_notice(std::string_view /*text*/) {}
 };

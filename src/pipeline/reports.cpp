@@ -12,6 +12,7 @@ namespace {
 void visit_fields(SourceStatus& row, auto visit) {
   visit(row.action), visit(row.source), visit(row.label), visit(row.state), visit(row.reason), visit(row.committed), visit(row.duplicates);
   visit(row.last_loss), visit(row.last_loss_at), visit(row.is_input_wrong), visit(row.done), visit(row.total), visit(row.lag), visit(row.position);
+  visit(row.retained_bytes);
 }
 
 void visit_fields(DestinationStatus& row, auto visit) {

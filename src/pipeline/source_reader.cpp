@@ -262,6 +262,11 @@ void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
   status_.done = done, status_.total = total;
 }
 
+void SourceReader::report_retained(std::uint64_t bytes) {
+  std::lock_guard lock(mutex_);
+  status_.retained_bytes = bytes;
+}
+
 void SourceReader::report_notice(std::string_view text) {
   if (spec_.notice) spec_.notice(text);
   else if (text.find("warning: ") != text.npos)

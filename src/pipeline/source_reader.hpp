@@ -47,6 +47,7 @@ class SourceReader final : private core::Intake {
   void report_lag(std::uint64_t records) override { lag_ = records; }
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
+  void report_retained(std::uint64_t bytes) override;
   void report_notice(std::string_view text) override;
 
   core::Timestamp step();

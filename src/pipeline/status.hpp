@@ -23,6 +23,7 @@ struct SourceStatus {
   std::optional<std::uint64_t> lag{};  ///< unread records, if known
   std::string position{};
   std::string owner{};  ///< in a cluster, the processes that read it
+  std::optional<std::uint64_t> retained_bytes{};  ///< Intake::report_retained()
 };
 
 struct DestinationStatus {

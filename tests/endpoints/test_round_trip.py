@@ -17,7 +17,16 @@ from waiting import eventually
 SEED = int(os.environ.get("FLEXI_TEST_SEED", 1))
 RECORDS_PER_CASE = 25
 PAGE = pathlib.Path(__file__).parents[2] / "docs/guides/flows.md"
-ROW_OF = {"Nats": "NATS", "NatsCore": "NATS", "Amqp": "RabbitMQ", "Mqtt": "MQTT 5", "MqttOld": "MQTT 3.1.1", "Postgres": "PostgreSQL", "File": "file"}
+ROW_OF = {
+    "Nats": "NATS",
+    "NatsCore": "NATS",
+    "Amqp": "RabbitMQ",
+    "Mqtt": "MQTT 5",
+    "MqttOld": "MQTT 3.1.1",
+    "Postgres": "PostgreSQL",
+    "Mongodb": "MongoDB",
+    "File": "file",
+}
 HEADER = "x-generated"
 # Pieces that some format or protocol treats specially.
 PIECES = (

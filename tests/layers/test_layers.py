@@ -7,7 +7,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "pipeline": 3, "connectors": 3, "transports": 3, "queues": 3, "stores": 3, "mailers": 3, "services": 3, "apps": 4}
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
-DRIVERS = {"mongoc/mongoc.h": {"stores/mongo"}, "bson/bson.h": {"stores/mongo"}, "sqlite3.h": {"drivers/sqlite", "stores/sqlite"},
+DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo", "connectors/mongodb"},
+           "sqlite3.h": {"drivers/sqlite", "stores/sqlite"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
            "cctz/time_zone.h": {"connectors/cron"}, "cctz/civil_time.h": {"connectors/cron"},

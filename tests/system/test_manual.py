@@ -175,6 +175,15 @@ def test_csv_to_a_table(reader, postgresql, pg_database):
     ]
 
 
+def test_a_database_mirror(reader, own_postgresql, postgresql, pg_database):
+    own_postgresql.run("postgres", "ALTER SYSTEM SET wal_level = logical")
+    own_postgresql.stop()
+    own_postgresql.start()
+    reader.cook("database-mirror", SOURCE_URL=url_of(own_postgresql, "postgres"), MIRROR_URL=url_of(postgresql, pg_database.name))
+    assert pg_database.run("SELECT id, amount::text FROM payments ORDER BY id") == [(1, "17.90"), (3, "250")]
+    assert own_postgresql.run("postgres", "TABLE pg_replication_slots") == []
+
+
 def test_a_table_replica(reader, postgresql, pg_database):
     source = postgresql.add_database()
     reader.cook("table-replica", SOURCE_URL=url_of(postgresql, source), REPLICA_URL=url_of(postgresql, pg_database.name))

@@ -64,6 +64,7 @@ const figuresOf = (row) =>
     row.delayed > 0 && words.delayed(row.delayed),
     row.lag !== undefined && words.lag(row.lag.toLocaleString()),
     row.lag_bytes !== undefined && words.lag(bytes(row.lag_bytes)),
+    row.retained_bytes !== undefined && words.retained(bytes(row.retained_bytes)),
     row.owner && words.owner(row.owner),
   ].filter(Boolean).join(" · ");
 

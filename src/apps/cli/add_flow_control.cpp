@@ -42,8 +42,9 @@ std::string overview_table(const json::array& flows, std::size_t width) {
       const auto& row = source.as_object();
       const auto lag = row.contains("lag_bytes") ? text(row, "lag_bytes") + " B" : text(row, "lag");
       const auto state = text(flow, "full") == "true" && text(row, "state") == "read" ? "quota full" : text(row, "state");
-      rows.push_back({"from", text(row, "label"), state, rate_text(row), lag, "", "", text(row, "owner"),
-                      text(row, row.contains("because") ? "because" : "position")});
+      auto details = text(row, row.contains("because") ? "because" : "position");
+      if (row.contains("retained_bytes")) details += " (" + std::to_string(row.at("retained_bytes").to_number<std::int64_t>() >> 20) + " MiB of WAL retained)";
+      rows.push_back({"from", text(row, "label"), state, rate_text(row), lag, "", "", text(row, "owner"), details});
     }
     for (const auto& destination : list(flow, "destinations")) {
       const auto& row = destination.as_object();

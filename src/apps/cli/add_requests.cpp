@@ -63,10 +63,13 @@ void add_tail(Commands& commands) {
   command.add_option("--name", options.name, "Only entries of this name");
   command.add_option("-q,--query", options.words, "Only entries that contain these terms, also within words");
   for (auto& field : core::kLogTexts) {
-    if (!field.extra) continue;
+    if (!core::is_label(field)) continue;
     const std::string name(field.name);
     command.add_option("--" + name, options.texts[name], "Only entries with this " + name + "; separate several with commas");
   }
+  command.add_option("--field", options.texts["field"], "Only entries with this field, as in user=ada; separate several with commas")
+      ->multi_option_policy(CLI::MultiOptionPolicy::Join)
+      ->delimiter(',');
   command.add_option("-n,--lines", options.lines, "Number of existing entries to show")->capture_default_str()->check(CLI::Range(0u, 500u));
   command.add_option("--since", options.since, "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
   command.add_flag("--no-follow", no_follow, "Do not follow new entries");

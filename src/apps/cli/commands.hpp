@@ -82,6 +82,7 @@ void add_messages(Commands& commands);
 void add_users(Commands& commands);
 void add_transfers(Commands& commands);
 void add_journal(Commands& commands);
+void add_slots(Commands& commands);
 void add_copies(Commands& commands);
 void add_connectors(Commands& commands);
 void add_settings(Commands& commands);

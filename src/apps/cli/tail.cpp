@@ -29,8 +29,10 @@ void print_entry(const json::object& entry, bool as_json) {
   if (as_json) return void(std::cout << json::serialize(entry) << std::endl);
   std::cout << text(entry, "created_at") << "  " << printable(text(entry, "name")) << "  ";
   for (auto& field : core::kLogTexts)
-    if (field.extra && entry.contains(field.name.data())) std::cout << field.name << "=" << printable(text(entry, field.name.data())) << "  ";
-  std::cout << printable(text(entry, "data")) << std::endl;
+    if (core::is_label(field) && entry.contains(field.name.data())) std::cout << field.name << "=" << printable(text(entry, field.name.data())) << "  ";
+  std::cout << printable(text(entry, "data"));
+  if (const auto* fields = entry.if_contains("fields")) std::cout << "  " << printable(json::serialize(*fields));
+  std::cout << std::endl;
 }
 
 /// The log as one sequence, whatever it is put together from: lists and streams overlap, so each entry is known by its id.

@@ -146,6 +146,8 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   action.retention = {};
   if (const auto problems = check_endpoints({{kCopyAction, action}}); !problems.empty()) return core::invalid_argument(problems.front().message);
 
+  if (std::ranges::any_of(action.to, [](auto& entry) { return is_own_service(entry.url); }))
+    return core::invalid_argument("log: and mail: are a server's own services: name them in the `to` of one of its actions (docs/guides/flows.md)");
   const auto& connector = *connector_of(source);
   const bool is_pipe = source.scheme == "file" && !file_path_of(addresses.from());
   addresses.source_path = file_path_of(addresses.from());

@@ -177,7 +177,9 @@ class CopyRun {
 Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
                              const CopyObserver& observer) {
   const auto file = state.database_file();
-  const auto& restart = state.record().restart;
+  FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses.from()));
+  // A source with a checkpoint keeps its name, or each restart would leave a replication slot behind.
+  const auto restart = connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
   Process process(settings, 1);
   boost::asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM);
   FLEXI_TRY(const auto database, drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));

@@ -25,15 +25,17 @@ namespace {
 constexpr std::size_t kQueryDigestDigits = 16, kSuffixDigits = 8;
 
 constexpr std::pair<std::string_view, std::uint16_t> kConnectorPorts[] = {
-    {"amqp", 5672}, {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},  {"mqtts", 8883},
-    {"nats", 4222}, {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379}, {"rediss", 6379}};
+    {"amqp", 5672},     {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},   {"mqtts", 8883},
+    {"nats", 4222},     {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379},  {"rediss", 6379},
+    {"mongodb", 27017}, {"otlp", 4318},  {"otlps", 4318},    {"syslog", 514},      {"syslogs", 6514}};
 
 /// An option that selects other data, or gives a checkpoint another meaning.
 struct Selector {
   std::string_view kind, option, default_value;
 };
-constexpr Selector kSelectors[] = {{"amqp", "exchange", ""}, {"amqp", "key", ""},          {"amqp", "queue", ""},
-                                   {"cron", "zone", ""},     {"postgres", "cursor", "id"}, {"redis", "database", "0"}};
+constexpr Selector kSelectors[] = {{"amqp", "exchange", ""},     {"amqp", "key", ""},         {"amqp", "queue", ""},      {"cron", "zone", ""},
+                                   {"postgres", "cursor", "id"}, {"postgres", "changes", ""}, {"redis", "database", "0"}, {"mail", "to", ""},
+                                   {"mail", "template", ""},     {"syslog", "protocol", ""}};
 
 /// Cryptographic, because the text may contain a token.
 std::string digest_prefix(std::string_view text, std::size_t digits) {

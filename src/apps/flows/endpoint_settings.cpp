@@ -8,6 +8,7 @@
 #include "apps/flows/webhook_client.hpp"
 #include "connectors/file/file_names.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::apps {
 
@@ -40,7 +41,7 @@ core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoin
   for (const auto& [key, value] : entry.settings) {
     const bool paces_requests = is_among(key, {"timeout", "rate", "concurrency", "ordered", "batch"});
     if (is_among(key, {"method", "secret_file", "oauth", "batch"}) && !is_webhook) return core::invalid_argument(key + " applies only to webhooks");
-    if (paces_requests && connector_of(endpoint)) return core::invalid_argument(key + " applies only to webhooks and services");
+    if (paces_requests && connector_of(endpoint) && endpoint.scheme != "mail") return core::invalid_argument(key + " applies only to webhooks and services");
     if ((paces_requests || is_among(key, {"retry"})) && buffer == Buffer::rabbitmq)
       return core::invalid_argument(key + " applies only to the journal, and amqp.url makes RabbitMQ the buffer");
   }
@@ -62,6 +63,21 @@ core::Result<void> check_entry(const NamedAddress& entry, const services::broker
   return core::ok();
 }
 
+/// Rows of several tables would overwrite each other, and a truncate of one would remove all.
+bool mixes_tables(const services::broker::CustomActionOptions& action, const NamedAddress& entry) {
+  const auto option_of = [](const Endpoint& endpoint, std::string_view name) {
+    const auto found = std::ranges::find(endpoint.options, name, [](auto& option) { return option.first; });
+    return found == endpoint.options.end() ? std::string() : found->second;
+  };
+  const auto to = Endpoint::parse(entry.url).value();
+  const bool names_table = std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
+  if (option_of(to, "apply") != "changes" || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
+  return std::ranges::any_of(action.from, [&](auto& source) {
+    const auto from = Endpoint::parse(source.url);
+    return from && runtime::parse_list(option_of(from.value(), "changes")).size() > 1;
+  });
+}
+
 void check_addresses(runtime::Problems& problems, const std::string& name, const services::broker::CustomActionOptions& action, Buffer buffer) {
   std::set<std::string> used, unnamed_sources;
   for (auto& entry : action.from) {
@@ -78,6 +94,11 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
     else if (!used.insert(canonical_address(entry.url)).second)
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
                                             " stands there twice, or is a source of the same action: its messages would go round and round"});
+    else if (mixes_tables(action, entry))
+      problems.push_back(
+          {name + ".to",
+           Endpoint::parse(entry.url).value().name +
+               " would receive the changes of several tables: end its address with the database, so that each goes to its own, or choose one with when"});
     else if (const auto* source = find_file_source(action.from, entry.url))
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would be read again by the source " +
                                             Endpoint::parse(source->url).value().name + ": name a file elsewhere"});

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/flows/log_destination.hpp"
+#include "apps/flows/mail_client.hpp"
 #include "apps/flows/service_address.hpp"
 #include "apps/server/events_source.hpp"
 #include "connectors/amqp/amqp.hpp"
@@ -10,10 +12,13 @@
 #include "connectors/file/file.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/kafka/kafka.hpp"
+#include "connectors/mongodb/mongodb.hpp"
 #include "connectors/mqtt/mqtt.hpp"
 #include "connectors/nats/nats.hpp"
+#include "connectors/otlp/otlp.hpp"
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/redis/redis.hpp"
+#include "connectors/syslog/syslog.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
@@ -39,10 +44,15 @@ const Connector* const kConnectors[] = {
     &connectors::cron::kConnector,
     &connectors::file::kConnector,
     &connectors::kafka::kConnector,
+    &kLogConnector,
+    &kMailConnector,
+    &connectors::mongodb::kConnector,
     &connectors::mqtt::kConnector,
     &connectors::nats::kConnector,
+    &connectors::otlp::kConnector,
     &connectors::postgres::kConnector,
     &connectors::redis::kConnector,
+    &connectors::syslog::kConnector,
 };
 
 /// "file:, nats:": the schemes of the connectors that have this factory.
@@ -98,8 +108,9 @@ std::optional<std::string> file_path_of(const std::string& url) {
   return connectors::file::is_stream(path) ? std::nullopt : std::optional(std::move(path));
 }
 
-Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url) {
+Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url, OwnServices* services) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  if (connector_of(endpoint) == &kLogConnector) return make_log_destination(endpoint, services);
   if (auto* connector = connector_of(endpoint); connector && connector->destination) {
     if (connector->placement == Connector::Placement::host) {
       FLEXI_TRY(extract_placement(endpoint));
@@ -115,6 +126,11 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
   return endpoint.wrong("messages can't go there: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
 }
 
+bool is_own_service(const std::string& url) {
+  const auto endpoint = Endpoint::parse(url);
+  return endpoint && (connector_of(endpoint.value()) == &kLogConnector || connector_of(endpoint.value()) == &kMailConnector);
+}
+
 Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
   endpoint.reader = std::move(reader);
@@ -128,8 +144,8 @@ Result<OpenedSource> open_source(std::string_view url, std::string reader, bool 
 }
 
 Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                       const drivers::wire::Process& process, pipeline::DestinationClientOptions options) {
-  FLEXI_TRY(auto destination, check_destination(url));
+                                                       const drivers::wire::Process& process, OwnServices* services, pipeline::DestinationClientOptions options) {
+  FLEXI_TRY(auto destination, check_destination(url, services));
   if (!destination) return connect(url);
   return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);
 }

@@ -16,6 +16,8 @@
 
 namespace flexi::apps {
 
+class OwnServices;
+
 /// Creates the client of a webhook or an external service.
 using ConnectForeign = std::function<core::Result<std::unique_ptr<core::Client>>(std::string endpoint)>;
 
@@ -39,10 +41,14 @@ struct OpenedSource {
 core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect", bool peek = false);
 
 /// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
-core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url);
+/// @param services what `log:` delivers to
+core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url, OwnServices* services = nullptr);
+/// `log:` or `mail:`, which only a server's actions can deliver to.
+bool is_own_service(const std::string& url);
 /// Any destination as a request handler, for messages that do not come from a journal.
 core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                             const drivers::wire::Process& process, pipeline::DestinationClientOptions options = {});
+                                                             const drivers::wire::Process& process, OwnServices* services,
+                                                             pipeline::DestinationClientOptions options = {});
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,

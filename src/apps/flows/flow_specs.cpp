@@ -113,7 +113,7 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
   } else if (url.empty()) {
     spec.requests = targets_.for_handler([find = ports_.service_of, label] { return find(label); });
   } else {
-    FLEXI_TRY(spec.ordered, check_destination(url));
+    FLEXI_TRY(spec.ordered, check_destination(url, ports_.services));
     if (!spec.ordered) {
       FLEXI_TRY(auto client, ports_.connect(url, options));
       spec.requests = targets_.for_client(std::move(client));
@@ -140,7 +140,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   }
   FLEXI_TRY(open(spec, entry, options, writes_through() || (ports_.queue && inherited.has_own_consumer())));
   if (spec.ordered && !entry.url.empty()) {
-    spec.reopen = [url = entry.url] { return check_destination(url); };
+    spec.reopen = [url = entry.url, services = ports_.services] { return check_destination(url, services); };
     FLEXI_TRY(place(spec.identity, entry.url));
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);

@@ -14,6 +14,8 @@
 
 namespace flexi::apps {
 
+class OwnServices;
+
 /// Makes the client of a webhook or service in an action's `to`: AllTransports::connect_destination.
 using ConnectDestination =
     std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::DestinationOptions& options)>;
@@ -33,6 +35,7 @@ class FlowSpecs {
     std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
     bool pauses_when_gone = true;                                                       ///< RequestPolicy::pauses_when_gone
     std::string host{};  ///< this machine, where the journal is shared; `queue` then serves only actions with a consumer of their own
+    OwnServices* services = nullptr;
   };
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 

@@ -41,6 +41,7 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
   if (!source.position.empty()) json.field("position", source.position);
   if (!source.owner.empty()) json.field("owner", source.owner);
+  if (source.retained_bytes) json.field("retained_bytes", *source.retained_bytes);
   if (source.lag) json.field("lag", *source.lag);
   else if (source.total > 0) json.field("lag_bytes", source.total - std::min(source.done, source.total));
 }

@@ -62,6 +62,7 @@ Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& 
 Result<void> Actions::open_flows(const Settings& settings, Storage& storage) {
   FlowSpecs::Ports ports{"flexiconnect", connect_.destination, [this](const std::string& action) { return service_of(action); }};
   if (queueing_->rabbitmq()) ports.queue = [this](const std::string& label) { return queueing_->destination(label, process_.shards.executor(0)); };
+  ports.services = connect_.own_services;
   auto* shared = storage.shared_journal.get();
   FLEXI_TRY(flows_, Flows::open(shared ? *shared : *storage.journal, settings, std::move(ports), process_, shared));
 
@@ -111,8 +112,8 @@ Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const
   auto set = std::make_unique<Set>();
   set->options = std::move(options);
   FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service, circuit_, process_.metrics));
-  FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, process_, *queueing_,
-                                              before ? before->deliveries.get() : nullptr));
+  FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
+                                              *queueing_, before ? before->deliveries.get() : nullptr));
   return set;
 }
 

@@ -29,6 +29,7 @@ class Actions {
   struct Connect {
     ConnectForeign service;
     ConnectDestination destination;
+    OwnServices* own_services;
   };
   /// Callers and sources bring messages only to a process whose storage has a journal; others only deliver them.
   core::Result<void> open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage);

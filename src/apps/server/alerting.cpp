@@ -68,7 +68,7 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
       continue;
     }
     const drivers::wire::Process process{process_.metrics, process_.readiness, process_.log, process_.shards};
-    auto client = open_destination(url, "alerts", connect, process, {.wait_for_outages = false});
+    auto client = open_destination(url, "alerts", connect, process, nullptr, {.wait_for_outages = false});
     if (!client) return core::invalid_argument("alerts.to: " + client.error().message, client.error().detail);
     const auto form = alerts::form_of(settings_.alerts.form, runtime::expand_address(url).value());
     auto write = [this, form](const alerts::Alert& alert) { return request_of(alert, "alerts", core::Json{alerts::payload_of(alert, host_, form)}); };
@@ -94,6 +94,8 @@ runtime::Problems check_alerts(const alerts::AlertOptions& options) {
   for (auto& url : options.to) {
     if (url.starts_with(kMailto)) {
       if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" names no mail address: mailto:you@example.com"});
+    } else if (is_own_service(url)) {
+      problems.push_back({"to", "log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
     } else if (auto checked = check_destination(url); !checked) {
       problems.push_back({"to", checked.error().message});
     }

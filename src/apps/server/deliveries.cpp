@@ -92,8 +92,8 @@ struct Deliveries::Destination {
 Deliveries::Deliveries() = default;
 Deliveries::~Deliveries() = default;
 
-Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect, Process& process,
-                                                     Queueing& queueing, const Deliveries* before) {
+Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
+                                                     OwnServices& own_services, Process& process, Queueing& queueing, const Deliveries* before) {
   std::unique_ptr<Deliveries> all(new Deliveries);
   for (const auto& [name, action] : actions) {
     std::vector<std::string> labels;
@@ -109,7 +109,7 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
         if (former.identity == identity && former.settings == settings) destination = former;
       if (destination.client) continue;
 
-      auto client = open_destination(url, name, connect_service, {process.metrics, process.readiness, process.log, process.shards});
+      auto client = open_destination(url, name, connect_service, {process.metrics, process.readiness, process.log, process.shards}, &own_services);
       if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();

@@ -18,8 +18,8 @@ namespace flexi::apps {
 class Deliveries {
  public:
   /// @param before shares the clients of unchanged destinations, so that each has one writer
-  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions, const ConnectDestination& connect, Process& process,
-                                                        Queueing& queueing, const Deliveries* before);
+  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
+                                                        OwnServices& own_services, Process& process, Queueing& queueing, const Deliveries* before);
   ~Deliveries();
 
   /// Takes callers' messages. Null: it is not one of these actions.

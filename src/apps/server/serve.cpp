@@ -15,6 +15,7 @@
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/secret.hpp"
 #include "apps/config/reload.hpp"
+#include "apps/flows/mail_client.hpp"
 #include "apps/server/actions.hpp"
 #include "apps/server/alerting.hpp"
 #include "apps/server/example_user.hpp"
@@ -95,8 +96,11 @@ class Running {
     system_.shows(actions_);
     FLEXI_TRY(queueing_.open(settings_, role_, storage_, process_, admin_token_, asked()));
     auto connect = [this](const std::string& endpoint) { return transports_.connect_foreign(endpoint); };
-    auto connect_destination = [this](const std::string& endpoint, auto& action) { return transports_.connect_destination(endpoint, action); };
-    FLEXI_TRY(actions_.open(settings_, {connect, connect_destination}, queueing_, storage_));
+    auto connect_destination = [this](const std::string& endpoint, auto& action) {
+      const auto parsed = drivers::Endpoint::parse(endpoint);
+      return parsed && parsed.value().scheme == "mail" ? make_mail_client(parsed.value(), own_services_) : transports_.connect_destination(endpoint, action);
+    };
+    FLEXI_TRY(actions_.open(settings_, {connect, connect_destination, &own_services_}, queueing_, storage_));
     FLEXI_TRY(services_.open({settings_, storage_, process_, ways_.any_to(kLogger)}, role_, actions_.dead_letters(), reload_));
     FLEXI_TRY(ways_.open_local(role_, *services_.router));
     if (role_.broker) {
@@ -105,6 +109,7 @@ class Running {
     if (role_.broker) messages_.open(storage_, process_, ways_, queueing_, actions_.flow_service());
     if (role_.broker) lab_.emplace(settings_.lab, lab_ports());
     if (role_.broker) broker_ = services::broker::make_broker(broker_parts(), settings_.broker);
+    own_services_.open(way_to(kLogger), way_to(core::actions::kMail));
     FLEXI_TRY(consume());
     const Served served{.broker = guarded(broker_.get(), broker_gate_), .services = guarded(services_door(), services_gate_), .page = role_.page,
                         .log_grpc = log_grpc(), .login_tokens = accounts() != nullptr};
@@ -144,6 +149,7 @@ class Running {
     co_await actions_.stop_flows(time);
     co_await queueing_.stop(time);
     co_await actions_.stop(time);
+    co_await own_services_.stop();
     co_await services_.stop(time.left());
     if (tails_) co_await tails_->stop();
     co_await replicas_.stop(time);
@@ -194,6 +200,12 @@ class Running {
     process_.log.error("ended without a clean stop");
     std::_Exit(cli::exit_refused);
   }
+  /// A broker may reach a service only through the queue.
+  core::Handler* way_to(std::string_view service) {
+    auto* direct = ways_.any_to(service);
+    return direct ? direct : broker_.get();
+  }
+
   /// Null: this process serves no service.
   core::Handler* services_door() {
     if (role_.services.empty()) return nullptr;
@@ -270,6 +282,7 @@ class Running {
   Replicas replicas_;
   std::optional<services::broker::LogTails> tails_;  ///< where the logger is elsewhere
   Services services_;
+  OwnServices own_services_{process_.shards.executor(0), process_.log};
   Actions actions_;
   SystemView system_;
   Alerting alerts_;

@@ -75,7 +75,7 @@ Result<ParserChoice> choose_parser(std::string_view head, More more, Format form
     const bool has_feed = head.find('\n') != head.npos;
     if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
     if (!has_feed && !is_all_there && (options.follow || more == More::coming || choice.form.line_end != '\r')) return choice;
-    choice.parser = make_line_parser(choice.form);
+    choice.parser = options.multiline == "no" ? make_line_parser(choice.form) : make_multiline_parser(choice.form, options.multiline == "time");
     const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
     if (apparent != Format::lines)
       choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +

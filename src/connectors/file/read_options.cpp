@@ -10,6 +10,9 @@ void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("follow", follow, "Wait for more lines and new files, as tail -F does");
   v.field("format", format, "lines (the default), jsonl, json, csv, tsv, or auto: by each file's extension", {.one_of = kFormatNames});
   v.field("charset", charset, "The encoding, such as windows-1252; UTF-8 and UTF-16 are detected");
+  v.field("multiline", multiline,
+          "Lines: no, or yes, which keeps a stack trace with the line before it, or time, which starts a message only at a line with a time of day",
+          {.one_of = "no, yes, time"});
   v.field("delimiter", delimiter, "CSV: the character between cells, or tab; detected by default");
   v.field("header", header, "CSV: whether the first row names the columns");
   v.field("skip", skip, "CSV: the number of lines above the table; -1 detects a title", {.least = -1, .most = 1000});
@@ -27,6 +30,8 @@ core::Result<void> ReadOptions::check() const {
   const bool has_csv_options = !(delimiter + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header || !quotes || skip >= 0;
   if (has_csv_options && format != "auto" && !is_table(format_named(format, {})))
     return core::invalid_argument("has options for CSV, but another format: add format=csv");
+  if (const auto named = format_named(format, {}); multiline != "no" && (is_table(named) || named == Format::json))
+    return core::invalid_argument("option multiline applies only to lines");
   return cells.check();
 }
 

@@ -12,6 +12,7 @@ namespace flexi::connectors::file {
 struct ReadOptions {
   bool follow = false;
   std::string format{}, charset{};
+  std::string multiline = "no";
   std::string delimiter{}, columns{}, types{};
   bool header = true, quotes = true;
   std::int64_t skip = -1;  ///< negative: detected

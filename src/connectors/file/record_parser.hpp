@@ -44,6 +44,8 @@ class RecordParser {
 
 /// Each non-empty line is a record.
 std::unique_ptr<RecordParser> make_line_parser(TextForm form);
+/// A line and those that continue it are a record. @param by_time each line without a time of day near its start continues; otherwise stack traces do
+std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time);
 /// The records are the elements of arrays if the text starts with one, and otherwise the top-level values.
 /// @param head the start of the text @param resumes whether parsing starts after a record
 std::unique_ptr<RecordParser> make_json_parser(TextForm form, std::string_view head, bool resumes);

@@ -8,8 +8,10 @@
 #include <atomic>
 #include <optional>
 
+#include "connectors/postgres/change_destination.hpp"
 #include "connectors/postgres/inserter.hpp"
 #include "connectors/postgres/postgres.hpp"
+#include "connectors/postgres/refusal.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -21,13 +23,6 @@ namespace {
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
 /// The server gives up first, so that abandoned statements do not pile up behind a lock.
 constexpr std::chrono::milliseconds kServerTimeout = Inserter::kStatementTimeout - std::chrono::milliseconds(250);
-
-/// Triggers can raise any code, so the list names the classes that concern the connection, the server or the schema.
-bool concerns_one_record(std::string_view sqlstate) {
-  constexpr std::array kOthers{"", "08", "0A", "25", "26", "28", "3D", "3F", "40", "42", "53", "55", "57", "58", "72", "F0", "HV", "XX"};
-  constexpr std::string_view kGeneratedAlways = "428C9", kSequenceExhausted = "2200H";
-  return sqlstate == kGeneratedAlways || (sqlstate != kSequenceExhausted && std::find(kOthers.begin(), kOthers.end(), sqlstate.substr(0, 2)) == kOthers.end());
-}
 
 class TableDestination final : public core::Destination {
  public:
@@ -160,6 +155,8 @@ class TableDestination final : public core::Destination {
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  if (options.apply == "changes") return make_change_destination(to, options);
+  if (!options.document.empty()) return to.wrong("option document requires apply=changes");
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options)));

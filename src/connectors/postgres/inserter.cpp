@@ -2,9 +2,9 @@
 #include "connectors/postgres/inserter.hpp"
 
 #include <algorithm>
-#include <boost/endian/conversion.hpp>
 #include <unordered_set>
 
+#include "connectors/postgres/column_arrays.hpp"
 #include "connectors/postgres/refusal.hpp"
 #include "connectors/postgres/statements.hpp"
 #include "core/bytes.hpp"
@@ -17,41 +17,8 @@ using pg::quoted_name;
 namespace {
 
 constexpr std::size_t kMinCopyRecords = 64;  ///< COPY costs an additional round trip
-constexpr std::uint32_t kByteaOid = 17, kTextOid = 25, kNullLength = 0xffff'ffff;
 constexpr std::chrono::seconds kMaxTransactionTime{1};
 constexpr std::string_view kUniqueViolation = "23505", kDataException = "22000";
-
-void append_int32(std::string& out, std::size_t number) {
-  const auto big = boost::endian::native_to_big(static_cast<std::uint32_t>(number));
-  out.append(reinterpret_cast<const char*>(&big), sizeof big);
-}
-
-/// One array for each column, in the binary format: dimensions, flags, element type, length, lower bound, and the sized elements.
-class ColumnArrays {
- public:
-  ColumnArrays(Columns columns, const Target& target) {
-    for (const auto* column : columns) {
-      auto& array = arrays_.emplace_back(pg::Value{.binary = true});
-      for (auto number : {1U, 0U, is_raw(column, target) ? kByteaOid : kTextOid, 0U, 1U}) append_int32(array.bytes, number);
-    }
-  }
-
-  void add(const Row& row) {
-    constexpr std::size_t kLengthAt = 12;
-    ++rows_;
-    for (std::size_t i = 0; i < arrays_.size(); ++i) {
-      auto& bytes = arrays_[i].bytes;
-      append_int32(bytes, row.cells[i] ? row.cells[i]->size() : kNullLength);
-      bytes += row.cells[i].value_or("");
-      boost::endian::store_big_u32(reinterpret_cast<unsigned char*>(bytes.data()) + kLengthAt, rows_);
-    }
-  }
-  const std::vector<pg::Value>& values() const { return arrays_; }
-
- private:
-  std::vector<pg::Value> arrays_;
-  std::uint32_t rows_ = 0;
-};
 
 std::string key_of(const Row& row, const Target& target) {
   std::string key;

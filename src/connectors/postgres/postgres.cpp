@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/postgres.hpp"
 
+#include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/progress.hpp"
 
 namespace flexi::connectors::postgres {
@@ -8,6 +9,8 @@ namespace flexi::connectors::postgres {
 namespace {
 
 std::string describe_progress(const std::string& checkpoint) {
+  if (const auto changes = ChangePosition::parse(checkpoint))
+    return (changes->partial_snapshot.empty() ? lsn_text(changes->lsn) : "in the snapshot") + " of the slot " + changes->slot;
   const auto progress = Progress::parse(checkpoint);
   return progress ? "after row " + std::to_string(progress->last()) : "the beginning";
 }
@@ -21,7 +24,7 @@ const Connector kConnector{
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_progress,
     .can_peek = true,
-    .summary = "Rows of a PostgreSQL table",
+    .summary = "Rows of a PostgreSQL table, or the changes of several",
     .example = "postgres://user:password@host/database/table",
     .guarantees =
         "Order is kept. Each row is read once, also if it commits late. Each message is stored once, by an id column, an upsert key or a cursor row."};

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/progress.hpp"
 #include "connectors/postgres/table.hpp"
 
@@ -69,3 +70,13 @@ TEST(Progress, IsTakenUp) {
 
 }  // namespace
 }  // namespace flexi::connectors::postgres
+
+TEST(ChangePosition, KeepsItsStoredFormat) {
+  const std::string stored = R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":4,"ordinal":5,"tables":["7 \"public\".\"a b\""],)"
+                             R"("partial_snapshot":"8 \"id\"","last_key":["9"]})";
+  const auto position = flexi::connectors::postgres::ChangePosition::parse(stored);
+  ASSERT_TRUE(position);
+  EXPECT_EQ(position->tables.at(R"("public"."a b")"), 7U);
+  EXPECT_EQ(position->ordinal, 5U);
+  EXPECT_EQ(position->str(), stored);
+}

@@ -2,6 +2,7 @@
 #include "connectors/postgres/refusal.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "connectors/postgres/statements.hpp"
 
@@ -44,6 +45,13 @@ SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum IN (
 }
 
 }  // namespace
+
+/// Triggers can raise any code, so the list names the classes that concern the connection, the server or the schema.
+bool concerns_one_record(std::string_view sqlstate) {
+  constexpr std::array kOthers{"", "08", "0A", "25", "26", "28", "3D", "3F", "40", "42", "53", "55", "57", "58", "72", "F0", "HV", "XX"};
+  constexpr std::string_view kGeneratedAlways = "428C9", kSequenceExhausted = "2200H";
+  return sqlstate == kGeneratedAlways || (sqlstate != kSequenceExhausted && std::find(kOthers.begin(), kOthers.end(), sqlstate.substr(0, 2)) == kOthers.end());
+}
 
 core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error) {
   auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));  // after "PostgreSQL 23505: "

@@ -53,6 +53,8 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("payload", payload, "The column for the message; without it, the message's fields go into the columns of the same names");
   v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
   v.field("envelope", envelope, "With no, the payload column gets the message's own value, without its key and headers");
+  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes", {.one_of = "rows, changes"});
+  v.field("document", document, "With apply=changes, the JSON column that receives the whole row or document; other fields then need no column");
   cells.describe(v);
   tls.describe(v);
 }

@@ -17,6 +17,7 @@ namespace flexi::connectors::postgres {
 struct WriteOptions {
   static constexpr std::string_view kDefaultId = "message_id", kNoId = "none";
   std::string id{kDefaultId}, payload = "payload", upsert{};
+  std::string apply = "rows", document{};
   bool envelope = true;
   runtime::CellOptions cells{};
   TableAddress::Tls tls{};

@@ -27,6 +27,14 @@ std::string given_rows(const Target& target, Columns columns) {
   return "ROWS FROM (" + arrays + ") WITH ORDINALITY AS given(" + list_of(columns, [](auto&, auto&& number) { return "c" + number; }) + ", ordinal)";
 }
 
+/// Joins the table `t` with the given rows.
+std::string has_given_key(const Target& target, Columns columns) {
+  const auto is_key = [&target](auto& column) { return std::ranges::count(target.key, &column) > 0; };
+  const auto stored = list_of(columns, [&](auto& column, auto&&) { return is_key(column) ? "t." + quoted_name(column.name) : ""; });
+  const auto given = list_of(columns, [&](auto& column, auto&& number) { return is_key(column) ? converted("given.c" + number, column) : ""; });
+  return "(" + stored + ") = (" + given + ")";
+}
+
 }  // namespace
 
 std::string converted(const std::string& expression, const Column& column) {
@@ -38,18 +46,32 @@ std::string converted(const std::string& expression, const Column& column) {
 
 std::string copy_statement(const TableAddress& address, Columns columns) { return "COPY " + address.table + " (" + names_of(columns) + ") FROM STDIN"; }
 
-std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids) {
+std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids, Columns reset) {
   const bool overrides = std::ranges::any_of(columns, &Column::is_generated);
   const auto values = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column); });
   const auto sql = "INSERT INTO " + address.table + " (" + names_of(columns) + (overrides ? ") OVERRIDING SYSTEM VALUE" : ")") + " SELECT " + values +
                    " FROM " + given_rows(target, columns) + " ORDER BY given.ordinal";
   if (target.needs_cursor()) return sql;
   if (target.key.empty()) return sql + " ON CONFLICT (" + quoted_name(target.id->name) + ") DO NOTHING";
-  const auto updates = list_of(columns, [&](auto& column, auto&&) {
+  std::vector updated(columns.begin(), columns.end());
+  updated.insert(updated.end(), reset.begin(), reset.end());
+  const auto updates = list_of(updated, [&](auto& column, auto&&) {
     const bool stays = std::ranges::count(target.key, &column) > 0 || (&column == target.id && !has_own_ids);
     return stays ? "" : quoted_name(column.name) + " = EXCLUDED." + quoted_name(column.name);
   });
   return sql + " ON CONFLICT (" + names_of(target.key) + (updates.empty() ? ") DO NOTHING" : ") DO UPDATE SET " + updates);
+}
+
+std::string update_statement(const TableAddress& address, const Target& target, Columns columns) {
+  const auto updates = list_of(columns, [&](auto& column, auto&& number) {
+    return std::ranges::count(target.key, &column) > 0 ? "" : quoted_name(column.name) + " = " + converted("given.c" + number, column);
+  });
+  const auto rows = given_rows(target, columns) + " WHERE " + has_given_key(target, columns);
+  return updates.empty() ? "SELECT FROM " + address.table + " AS t, " + rows : "UPDATE " + address.table + " AS t SET " + updates + " FROM " + rows;
+}
+
+std::string delete_statement(const TableAddress& address, const Target& target) {
+  return "DELETE FROM " + address.table + " AS t USING " + given_rows(target, target.key) + " WHERE " + has_given_key(target, target.key);
 }
 
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns) {

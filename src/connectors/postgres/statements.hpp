@@ -16,8 +16,12 @@ using Columns = std::span<const Column* const>;
 inline bool is_raw(const Column* column, const Target& target) { return column == target.payload && column->base_type == "bytea"; }
 
 std::string copy_statement(const TableAddress& address, Columns columns);
-/// Skips known ids, or updates known keys.
-std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids);
+/// Skips known ids, or updates known keys. @param reset further columns, which an update sets to their defaults
+std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids, Columns reset = {});
+/// Updates the rows with the given keys, and inserts none.
+std::string update_statement(const TableAddress& address, const Target& target, Columns columns);
+/// Deletes the rows with the given keys.
+std::string delete_statement(const TableAddress& address, const Target& target);
 /// Returns a row if the table has one of the ids with other values.
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns);
 /// Converts a text expression to the column's type, without truncating it.

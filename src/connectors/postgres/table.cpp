@@ -34,6 +34,9 @@ FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation
 /// Explains why the server refused a connection.
 std::string meaning_of(const std::string& state, const std::map<std::string, std::string>& keywords) {
   if (state == "3D000") return "there is no database \"" + keywords.at("dbname") + "\"";
+  if (keywords.contains("replication") && (state == "42501" || state == "28000"))
+    return "the server refuses a replication connection. This would do: ALTER ROLE " +
+           (keywords.contains("user") ? quoted_name(keywords.at("user")) : "CURRENT_USER") + " REPLICATION";
   if (state == "42501") return "the user may not connect to this database";
   if (state.starts_with("28")) return "the server refuses the login: look at user and password";
   return {};
@@ -55,11 +58,23 @@ Result<TableAddress> TableAddress::of(const drivers::Endpoint& endpoint, const T
   const auto table = slash == endpoint.path.npos ? std::string() : endpoint.path.substr(slash + 1);
   if (slash == 0 || table.empty() || table.find('/') != table.npos)
     return endpoint.wrong("names no table: write postgres://user:password@host/database/table, or schema.table");
+  FLEXI_TRY(auto address, of_database(endpoint, tls));
+  address.set_table(table);
+  return address;
+}
+
+void TableAddress::set_table(std::string_view written) {
+  const auto dot = written.find('.');
+  plain = written.substr(dot + 1);  // npos + 1 is 0
+  table = dot == written.npos ? quoted_name(written) : quoted_name(written.substr(0, dot)) + "." + quoted_name(plain);
+}
+
+Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint, const Tls& tls) {
+  const auto slash = endpoint.path.find('/');
+  if (slash == 0 || endpoint.path.empty()) return endpoint.wrong("names no database: write postgres://user:password@host/database");
   if (const auto& binding = tls.channel_binding; !binding.empty() && binding != "disable" && binding != "prefer" && binding != "require")
     return endpoint.wrong("option channel_binding must be disable, prefer or require");
-  const auto dot = table.find('.');
-  TableAddress address{.name = endpoint.name, .plain = table.substr(dot + 1)};  // npos + 1 is 0
-  address.table = dot == table.npos ? quoted_name(table) : quoted_name(table.substr(0, dot)) + "." + quoted_name(address.plain);
+  TableAddress address{.name = endpoint.name};
   for (auto& host : endpoint.hosts_or("localhost", kPort)) {
     const auto colon = host.rfind(':');
     auto name = host.substr(0, colon);
@@ -85,26 +100,29 @@ core::Error about(const TableAddress& address, core::Error error) {
   return error;
 }
 
-Result<Table> Table::open(const TableAddress& address, const std::function<bool()>& interrupted) {
-  Table table;
-  Result<void> failure = core::ok();
-  for (auto& keywords : address.hosts) {
+Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address, const std::function<bool()>& interrupted,
+                                                    const std::map<std::string, std::string>& extra) {
+  core::Error failure;
+  for (auto keywords : address.hosts) {
+    keywords.insert(extra.begin(), extra.end());
     std::string state;
     auto opened = BlockingConnection::open(keywords, kConnect, state, interrupted);
-    if (opened) {
-      table.connection = std::move(opened).value();
-      break;
-    }
+    if (opened) return opened;
     if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) opened.error().message = meaning;
     failure = about(address, std::move(opened).error());
   }
-  if (!table.connection) return failure.error();
+  return failure;
+}
+
+Result<Table> Table::open(const TableAddress& address, const std::function<bool()>& interrupted) {
+  Table table;
+  FLEXI_TRY(table.connection, connect(address, interrupted));
   FLEXI_TRY(table.describe(address));
   return table;
 }
 
-Result<void> Table::describe(const TableAddress& address) {
-  auto found = connection->ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
+Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
+  auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) {
     found.error().sent = core::Sent::no;
     return about(address, std::move(found).error());

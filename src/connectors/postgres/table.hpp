@@ -26,6 +26,10 @@ struct TableAddress {
   };
   /// @return invalid_argument if the address names no table
   static core::Result<TableAddress> of(const drivers::Endpoint& endpoint, const Tls& tls);
+  /// Of the path's first segment; it names no table.
+  static core::Result<TableAddress> of_database(const drivers::Endpoint& endpoint, const Tls& tls);
+  /// @param written "orders" or "sales.orders"
+  void set_table(std::string_view written);
 };
 
 struct Column {
@@ -56,13 +60,18 @@ struct Table {
   /// @return unavailable or not_found, naming the server or the table and the remedy
   static core::Result<Table> open(const TableAddress& address, const std::function<bool()>& interrupted = {});
   /// Reads the definition again.
-  core::Result<void> describe(const TableAddress& address);
+  core::Result<void> describe(const TableAddress& address) { return describe(address, *connection); }
+  core::Result<void> describe(const TableAddress& address, pg::BlockingConnection& over);
   /// Null: there is no such column.
   const Column* find(std::string_view name) const;
   /// Also finds `first_name` by "First Name", unless several columns fit.
   const Column* find_similar(std::string_view name) const;
   bool stores_rows() const { return kind == 'r' || kind == 'p'; }
 };
+
+/// To the first of its hosts that accepts. @param extra further keywords of libpq's
+core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address, const std::function<bool()>& interrupted = {},
+                                                              const std::map<std::string, std::string>& extra = {});
 
 /// Prefixes the error's message with the address.
 core::Error about(const TableAddress& address, core::Error error);

@@ -24,7 +24,8 @@ int digit(char c) {
 
 /// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two queues of one server would be
 /// the same. Of no other: a web address has its secrets there.
-constexpr std::pair<std::string_view, std::string_view> kPlaces[] = {{"amqp", "queue"}, {"amqp", "exchange"}, {"amqp", "key"}, {"postgres", "table"}};
+constexpr std::pair<std::string_view, std::string_view> kPlaces[] = {
+    {"amqp", "queue"}, {"amqp", "exchange"}, {"amqp", "key"}, {"postgres", "table"}, {"postgres", "changes"}};
 
 bool is_place(std::string_view scheme, std::string_view option) {
   return std::any_of(std::begin(kPlaces), std::end(kPlaces), [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });

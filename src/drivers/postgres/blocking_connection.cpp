@@ -17,6 +17,7 @@ struct BlockingConnection::Impl {
   ConnectionPtr connection;
   bool broken = false;
   std::function<bool()> interrupted;
+  std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
 
   /// @return false: the time has passed
   bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
@@ -122,6 +123,28 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
   return core::ok();
 }
 
+Result<std::string_view> BlockingConnection::read_stream(milliseconds timeout) {
+  auto* connection = impl_->connection.get();
+  for (bool waited = false;; waited = true) {
+    char* data = nullptr;
+    const int size = PQgetCopyData(connection, &data, /*async=*/1);
+    impl_->message.reset(data);
+    if (size > 0) return std::string_view(data, static_cast<std::size_t>(size));
+    if (size == -1) {
+      FLEXI_TRY(read_answer(std::chrono::steady_clock::now() + timeout));
+      return lost("the server has ended the stream");
+    }
+    if (size < 0) return lost(words_of(connection));
+    if (waited || !impl_->wait_until(std::chrono::steady_clock::now() + timeout, POLLIN)) return std::string_view();
+    if (!PQconsumeInput(connection)) return lost(words_of(connection));
+  }
+}
+
+Result<void> BlockingConnection::write_stream(std::string_view message, milliseconds timeout) {
+  if (PQputCopyData(impl_->connection.get(), message.data(), static_cast<int>(message.size())) != 1) return lost(words_of(impl_->connection.get()));
+  return flush(std::chrono::steady_clock::now() + timeout);
+}
+
 Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
   // A pooler reports a process id of its own.
   FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false) WHERE pg_backend_pid() = $2::bigint",
@@ -160,7 +183,7 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline) {
     if (!result) break;
     Rows rows(result);
     const auto status = PQresultStatus(result);
-    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT) break;
+    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) break;
     if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) {
       if (answer) answer = std::move(rows);
     } else {

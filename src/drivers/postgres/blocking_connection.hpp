@@ -33,6 +33,9 @@ class BlockingConnection {
   core::Result<void> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
   /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
   core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, std::chrono::milliseconds idle_timeout);
+  /// After run() of START_REPLICATION. @return the next message, valid until the next call; empty: none came in time; an Error if the stream has ended
+  core::Result<std::string_view> read_stream(std::chrono::milliseconds timeout);
+  core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
   /// Does nothing behind a pooler, where the setting would leak to other clients.
   core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
   /// The SQLSTATE of the last statement that failed; empty: the connection did.

@@ -15,6 +15,7 @@ void AlertOptions::describe(runtime::OptionVisitor& v) {
   v.field("queue_percent", queue_percent, "Fill level of the embedded queue or an action's quota, in percent, at which an alert is sent",
           {.least = 1, .most = 100});
   v.field("disk_percent", disk_percent, "Fill level of the data folder's disk, in percent, at which an alert is sent", {.least = 1, .most = 100});
+  v.field("retained_bytes", retained_bytes, "Size of the WAL that a source's replication slot retains, at which an alert is sent", {.least = 1});
   v.field("interval", interval, "Interval between checks", {.least = 10ms, .most = 1h, .audience = runtime::kInternal});
 }
 

@@ -16,6 +16,7 @@ struct AlertOptions {
   std::chrono::milliseconds waiting{300'000};
   std::int64_t queue_percent = 80;
   std::int64_t disk_percent = 90;
+  std::int64_t retained_bytes = std::int64_t{4} << 30;
   std::chrono::milliseconds interval{10'000};
 
   void describe(runtime::OptionVisitor& v);

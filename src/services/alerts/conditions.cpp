@@ -134,6 +134,13 @@ void add_open_decisions(const dom::object& system, std::vector<Condition>& all) 
       all.push_back({"source waiting: " + label, "the source " + label + " is waiting: " + text_of(row, "because")});
 }
 
+void add_retained_wal(const dom::object& system, std::int64_t threshold_bytes, std::vector<Condition>& all) {
+  for (auto& row : rows_of(system, "sources"))
+    if (const auto bytes = number_of(row, "retained_bytes"); bytes >= threshold_bytes)
+      all.push_back({"retained: " + text_of(row, "label"),
+                     "the replication slot of " + text_of(row, "label") + " retains " + std::to_string(bytes >> 20) + " MiB of WAL on the database's disk"});
+}
+
 /// A full quota is a cause of its own, so that it is reported even after the warning that preceded it.
 void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "quotas")) {
@@ -163,6 +170,7 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
     add_ends(root, "destination", " can't be delivered to ", all);
     add_queue(root, options, fill, failures, all);
     add_open_decisions(root, all);
+    add_retained_wal(root, options.retained_bytes, all);
     add_quotas(root, options.queue_percent, all);
     queue = fill_of_queue(root, fill);
   }

@@ -23,6 +23,7 @@ class Event {
     if (!filter.name.empty() && filter.name != record_.name) return false;
     if (filter.trace && *filter.trace != record_.trace_id) return false;
     if (!std::all_of(filter.texts.begin(), filter.texts.end(), [&](auto& one) { return one.holds(record_); })) return false;
+    if (!std::all_of(filter.fields.begin(), filter.fields.end(), [&](auto& one) { return one.holds(record_); })) return false;
     if (terms.empty()) return true;
     if (!folded_) folded_ = std::pair(runtime::folded(record_.name), runtime::folded(record_.data));
     return terms.match(folded_->first, folded_->second);
@@ -80,7 +81,9 @@ std::string to_json(const core::LogRecord& record) {
   runtime::JsonWriter json;
   json.begin_object().field("id", record.id.str());
   for (auto& [name, text, extra] : core::kLogTexts)
-    if (!extra || !(record.*text).empty()) json.field(name, record.*text);
+    if (!extra || (text != &core::LogEntry::fields && !(record.*text).empty())) json.field(name, record.*text);
+  // In MongoDB, another program's document may have any text under this name.
+  if (record.fields.starts_with('{') && record.fields.find_first_of("\r\n") == std::string::npos && runtime::is_json(record.fields)) json.key("fields").raw(record.fields);
   json.field("created_at", core::to_rfc3339(record.created_at)).field("updated_at", core::to_rfc3339(record.updated_at));
   if (record.via != core::Via::automatic) json.field("way", core::to_string(record.via));
   runtime::write_trace(json, core::to_string(record.trace_id), record.hops);

@@ -23,6 +23,7 @@ struct TailFilter {
   std::string q{};     ///< as in LogQuery; empty: all
   std::optional<core::TraceId> trace{};  ///< of this trace
   std::vector<core::TextFilter> texts{};
+  std::vector<core::FieldFilter> fields{};
 };
 
 /// A log entry as the contract's readers see it.

@@ -9,6 +9,7 @@
 #include "runtime/text/json.hpp"
 #include "runtime/text/known_ids_json.hpp"
 #include "runtime/text/moment.hpp"
+#include "services/logger/log_fields.hpp"
 
 namespace flexi::services::logger {
 
@@ -57,11 +58,16 @@ Result<std::optional<core::TraceId>> read_trace(const runtime::JsonObject& param
 Result<std::vector<core::TextFilter>> read_texts(const runtime::JsonObject& params) {
   std::vector<core::TextFilter> filters;
   for (auto& field : core::kLogTexts) {
-    if (!field.extra) continue;
+    if (!core::is_label(field)) continue;
     FLEXI_TRY(const auto text, read_text(params, field.name));
     if (auto values = runtime::parse_list(text); !values.empty()) filters.push_back({field, std::move(values)});
   }
   return filters;
+}
+
+Result<std::vector<core::FieldFilter>> read_field_filters(const runtime::JsonObject& params) {
+  FLEXI_TRY(const auto list, read_text(params, "field"));
+  return parse_field_filters(list);
 }
 
 /// Which entries are meant, whatever is asked about them.
@@ -74,6 +80,7 @@ Result<core::LogQuery> read_filter(const runtime::JsonObject& params, std::strin
   FLEXI_TRY(query.until, read_time(params, "until", notes));
   FLEXI_TRY(query.trace, read_trace(params));
   FLEXI_TRY(query.texts, read_texts(params));
+  FLEXI_TRY(query.fields, read_field_filters(params));
   return query;
 }
 
@@ -104,10 +111,12 @@ Result<void> check_log(const core::Payload& payload) {
   if (entry->name.empty()) return core::invalid_argument("name must not be empty");
   for (auto& field : core::kLogTexts) {
     const auto& text = entry->*field.text;
-    if (&text != &entry->data && text.size() > kMaxTextBytes) return core::invalid_argument(std::string(field.name) + " must be at most 1024 bytes long");
+    if (&text != &entry->data && &text != &entry->fields && text.size() > kMaxTextBytes) return core::invalid_argument(std::string(field.name) + " must be at most 1024 bytes long");
     if (!is_utf8(text)) return core::invalid_argument(std::string(field.name) + " must be UTF-8");
   }
   if (too_long(entry->data)) return core::invalid_argument("data must be at most " + std::to_string(kMaxDataBytesAsJson) + " bytes long as JSON");
+  if (!entry->fields.empty() && too_long(entry->data + entry->fields))
+    return core::invalid_argument("data and fields together must be at most " + std::to_string(kMaxDataBytesAsJson) + " bytes long as JSON");
   return core::ok();
 }
 
@@ -141,6 +150,10 @@ awaitable<Result<Reply>> LoggerService::read(core::Request request, CallContext 
 awaitable<Result<Reply>> LoggerService::store_entry(core::Request request, CallContext context) {
   if (auto checked = check_log(request.payload); !checked) co_return checked.error();
   auto& entry = request.payload.edit<core::LogEntry>();
+  if (!entry.fields.empty()) {
+    entry.fields = flatten_fields(entry.fields);
+    FLEXI_CO_TRY(check_log(request.payload));  // dotted names make them longer
+  }
   const auto now = std::chrono::system_clock::now();
   const auto way = core::departed_by(context.hops);
   const bool published = core::counted_by_publisher(context.hops);
@@ -213,8 +226,9 @@ Result<Reply> LoggerService::tail(const core::Json& json) {
   FLEXI_TRY(auto q, read_text(params, "q"));
   FLEXI_TRY(auto trace, read_trace(params));
   FLEXI_TRY(auto texts, read_texts(params));
+  FLEXI_TRY(auto fields, read_field_filters(params));
   FLEXI_TRY(params.nothing_unknown());
-  FLEXI_TRY(auto events, hub_.subscribe({.name = std::move(name), .q = std::move(q), .trace = trace, .texts = std::move(texts)}));
+  FLEXI_TRY(auto events, hub_.subscribe({.name = std::move(name), .q = std::move(q), .trace = trace, .texts = std::move(texts), .fields = std::move(fields)}));
   Reply reply;
   reply.message = "ok";
   reply.events = std::move(events);

@@ -60,6 +60,15 @@ std::string pattern_of(const runtime::SearchTerms::Term& term, Accents accents) 
   return pattern;
 }
 
+std::string pattern_of(const core::FieldFilter& field) {
+  std::string pattern;
+  for (auto& spelling : field.spellings) {
+    if (!pattern.empty()) pattern += '|';
+    for (const unsigned char c : spelling) pattern.append(c < 0x80 && std::ispunct(c) ? "\\" : "").push_back(static_cast<char>(c));
+  }
+  return pattern;
+}
+
 /// Where nothing is asked for, also the dates that have no room in microseconds.
 std::int64_t to_milliseconds(std::int64_t micros) {
   const bool open = micros == std::numeric_limits<std::int64_t>::min() || micros == std::numeric_limits<std::int64_t>::max();
@@ -189,6 +198,7 @@ Bson make_filter(const core::LogQuery& query, const LogWords& words, const LogRa
     place.array("$or", either);
     all.push_back(std::move(place));
   }
+  for (auto& field : query.fields) all.emplace_back().regex("fields", pattern_of(field), "");
   if (!all.empty()) filter.array("$and", all);
   return filter;
 }

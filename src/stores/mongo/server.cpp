@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "stores/mongo/server.hpp"
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <utility>
 
+#include "drivers/mongo/libmongoc.hpp"
 #include "runtime/text/url_login.hpp"
-#include "stores/mongo/libmongoc.hpp"
 
 namespace flexi::stores::mongo {
 
+using namespace drivers::mongo;
+
 namespace {
 
-template <auto& destroy>
-struct Destroy {
-  void operator()(auto* what) const { destroy(what); }
-};
 using Uri = std::unique_ptr<mongoc_uri_t, Destroy<mongoc_uri_destroy>>;
 using Collection = std::unique_ptr<mongoc_collection_t, Destroy<mongoc_collection_destroy>>;
 using Cursor = std::unique_ptr<mongoc_cursor_t, Destroy<mongoc_cursor_destroy>>;
@@ -35,18 +30,6 @@ struct Reply {
 
 /// The typedef promises an alignment that the driver's own documents on the heap don't have.
 const bson_t* raw(const Bson& bson) { return static_cast<const bson_t*>(static_cast<const void*>(bson.get())); }
-
-/// The driver wants to be told once per process before anything else, and would write lines of its own to standard error.
-void start_driver() {
-  static const bool started = [] {
-    mongoc_init();
-    mongoc_log_set_handler(nullptr, nullptr);
-    // Made for a tool of the driver's own; a process that is killed would leave it behind.
-    ::shm_unlink(("/mongoc-" + std::to_string(::getpid())).c_str());
-    return true;
-  }();
-  (void)started;
-}
 
 namespace codes {
 constexpr int kBadValue = 2, kUnauthorized = 13, kAuthenticationFailed = 18, kInvalidBson = 22, kMaxTimeExpired = 50, kValidation = 121, kDuplicate = 11000,

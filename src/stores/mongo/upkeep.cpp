@@ -170,7 +170,7 @@ Result<void> Upkeep::make_indexes(Session& session) {
   FLEXI_TRY(make_index(session, logs, by_trace, true));
   FLEXI_TRY(make_index(session, logs, by_seq, true));
   for (auto& field : core::kLogTexts) {
-    if (!field.extra) continue;
+    if (!core::is_label(field)) continue;
     Bson by_text;
     by_text.small_integer(field.name, 1);
     FLEXI_TRY(make_index(session, logs, by_text, true));

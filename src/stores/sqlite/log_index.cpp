@@ -105,7 +105,7 @@ Result<LogIndexState> index_rows(Connection& connection, std::int64_t max_rows, 
       }
       const auto extras = rows.text_view(6);
       if (!extras.empty()) {
-        auto by_extras = connection.use("INSERT INTO log_extras SELECT key || '=' || value, ?2, ?3 FROM json_each(?1)");
+        auto by_extras = connection.use("INSERT INTO log_extras SELECT key || '=' || value, ?2, ?3 FROM json_each(?1) WHERE key <> 'fields'");
         by_extras.bind(1, extras).bind(2, rows.integer(4)).bind(3, rows.integer(0));
         FLEXI_TRY(by_extras.run());
       }

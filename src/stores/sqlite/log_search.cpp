@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <set>
 
+#include "runtime/text/json.hpp"
 #include "stores/sqlite/log_extras.hpp"
 #include "stores/sqlite/log_grams.hpp"
 #include "stores/sqlite/log_index.hpp"
@@ -129,6 +130,7 @@ Result<LogFilter> LogFilter::make(const core::LogQuery& query) {
   LogFilter filter;
   FLEXI_TRY(filter.terms_, runtime::SearchTerms::parse(query.q));
   filter.name_ = query.name;
+  filter.has_fields_ = !query.fields.empty();
   if (query.name) filter.lists_.push_back({"log_names", {*query.name}});
   for (auto& [field, values] : query.texts) {
     auto& written = filter.extras_.emplace_back();
@@ -136,6 +138,13 @@ Result<LogFilter> LogFilter::make(const core::LogQuery& query) {
     for (auto& value : std::set(values.begin(), values.end())) {
       written.push_back(written_extra(field.name, value));
       list.names.push_back(listed_extra(field.name, value));
+    }
+  }
+  for (auto& field : query.fields) {
+    auto& written = filter.extras_.emplace_back();
+    for (auto& spelling : field.spellings) {
+      const auto quoted = runtime::JsonWriter().value(spelling).take();
+      written.push_back(quoted.substr(1, quoted.size() - 2));
     }
   }
   return filter;
@@ -179,6 +188,7 @@ Result<void> read_through(Connection& connection, const LogRange& range, std::in
 }
 
 Result<void> find_logs(Connection& connection, const LogRange& range, LogFilter& filter, const core::CallContext& context, LogSink& sink) {
+  if (filter.lists().empty() && filter.terms().empty()) return find_newest_first(connection, range, filter, sink);  // fields have no index
   FLEXI_TRY(auto state, read_index_state(connection));
   if (state.newest - (filter.lists().empty() ? state.in_blocks : state.indexed) > kManyNotIndexed) return find_newest_first(connection, range, filter, sink);
   FLEXI_TRY(const auto* list, choose_list(connection, range, filter));

@@ -64,17 +64,18 @@ class LogFilter {
   static core::Result<LogFilter> make(const core::LogQuery& query);
 
   /// Every entry.
-  bool all() const { return terms_.empty() && lists_.empty(); }
+  bool all() const { return terms_.empty() && lists_.empty() && !has_fields_; }
   /// Each of them has all entries that are asked for.
   const std::vector<LogList>& lists() const { return lists_; }
   /// What the only list has, without more conditions.
-  bool is_list() const { return terms_.empty() && lists_.size() == 1; }
+  bool is_list() const { return terms_.empty() && lists_.size() == 1 && !has_fields_; }
   const runtime::SearchTerms& terms() const { return terms_; }
   /// @param column from which on the row has name, data and extras
   bool matches(const drivers::sqlite::Statement& row, int column);
 
  private:
   std::optional<std::string> name_;
+  bool has_fields_ = false;
   std::vector<std::vector<std::string>> extras_;  ///< of each text, how it may stand in the column
   std::vector<LogList> lists_;
   runtime::SearchTerms terms_;

@@ -14,7 +14,7 @@ import { timeline } from "../trace.js";
 const words = texts.log;
 const shownAtMost = 1000;
 const burst = 100;
-const asTyped = ["q", "name", "severity", "trace"];  // filters
+const asTyped = ["q", "name", "severity", "field", "trace"];  // filters
 const ranges = { "15m": 15, "1h": 60, "24h": 24 * 60 };  // minutes
 
 /** How loud it is, in whichever words its sender has for that. */
@@ -76,8 +76,9 @@ export function mount(root, { path, query, go }) {
   const q = field("log-q", "search", words.words, query.get("q") ?? "");
   const name = field("log-name", "search", words.name, query.get("name") ?? "");
   const severity = field("log-severity", "search", words.severity, query.get("severity") ?? "");
+  const fields = field("log-field", "search", words.field, query.get("field") ?? "");
   const trace = field("log-trace", "search", words.trace, query.get("trace") ?? "");
-  const typed = [q, name, severity, trace];
+  const typed = [q, name, severity, fields, trace];
   const range = h("select", { id: "log-range", "aria-label": words.range }, ...Object.entries(words.ranges).map(([value, text]) => h("option", { value }, text)));
   const from = h("input", { id: "log-since", type: "datetime-local" });
   const to = h("input", { id: "log-until", type: "datetime-local" });
@@ -312,6 +313,14 @@ export function mount(root, { path, query, go }) {
   }
 
   // --- one entry
+  /** A field, which links to the entries that share its value. */
+  function fieldRow([key, value]) {
+    const text = typeof value === "string" ? value : JSON.stringify(value);
+    const canFilter = !Array.isArray(value) && !/[,"\n]|^\s|\s$/.test(key + text) && text.length < 200;
+    const shown = canFilter ? h("a", { href: address("", new URLSearchParams({ field: `${key}=${text}` })) }, text) : text;
+    return h("div", {}, h("dt", {}, key), h("dd", { dir: "auto" }, shown));
+  }
+
   async function showDetail() {
     const id = open;
     for (const [each, element] of rows) {
@@ -338,6 +347,7 @@ export function mount(root, { path, query, go }) {
     const related = h("div", {});
     body.append(
       textBlock(pretty(String(entry.data)), { id: "log-data" }),
+      entry.fields ? h("div", {}, h("h3", {}, words.fields), h("dl", { className: "facts", id: "log-fields" }, ...Object.entries(entry.fields).map(fieldRow))) : "",
       entry.hops?.length ? h("div", {}, h("h3", {}, words.journey(duration(between(entry.hops[0].time, entry.hops.at(-1).time)))), timeline(entry.hops)) : "",
       related,
       h("div", {}, h("h3", {}, words.record), h("dl", { className: "facts" },

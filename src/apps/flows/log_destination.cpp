@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// Stores a batch as concurrent calls, which the logger's store commits together. It stores each id once, so a batch can simply be sent again.
+#include "apps/flows/log_destination.hpp"
+
+#include <condition_variable>
+
+#include "drivers/logs/log_line.hpp"
+#include "drivers/logs/log_text.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+struct LogOptions {
+  std::string name{};
+  bool parse = true;
+
+  void describe(runtime::OptionVisitor& v) {
+    v.field("name", name, "The name of all entries; by default the service or application that a message names, or else the action");
+    v.field("parse", parse, "Take the severity, time, trace and fields from JSON, logfmt and syslog; with no, each message is kept as text");
+  }
+};
+
+/// The answers to the calls of one delivery. It outlives a delivery that has given up.
+struct LogAnswers {
+  std::mutex mutex{};
+  std::condition_variable complete{};
+  std::vector<std::optional<Result<bool>>> duplicates{};
+  std::size_t missing = 0;
+};
+
+class LogDestination final : public core::Destination {
+ public:
+  LogDestination(LogOptions options, OwnServices* services) : options_(std::move(options)), services_(services) {}
+
+  Result<void> deliver(const core::Delivery& delivery) override {
+    if (!services_) return core::unavailable("log: is a destination of a server's actions only");
+    const auto answers = std::make_shared<LogAnswers>();
+    answers->duplicates.resize(answers->missing = delivery.records.size());
+    const auto context = core::CallContext::with_timeout(kTimeout - std::chrono::seconds(1));
+    for (std::size_t i = 0; i < delivery.records.size(); ++i)
+      send(delivery.records[i], delivery.action, context, [answers, i](const Result<core::Reply>& reply) {
+        std::lock_guard lock(answers->mutex);
+        answers->duplicates[i] = reply ? Result<bool>(reply.value().duplicate) : Result<bool>(reply.error());
+        if (--answers->missing == 0) answers->complete.notify_one();
+      });
+    std::unique_lock lock(answers->mutex);
+    answers->complete.wait_for(lock, kTimeout, [&answers] { return answers->missing == 0; });
+    return settle(delivery.records, *answers);
+  }
+
+  std::size_t max_batch_records() const override { return 2048; }
+  std::uint64_t skipped_records() const override { return skipped_records_; }
+  Result<std::string> probe() override { return core::unimplemented("log: is the server's own logger"); }
+
+ private:
+  void send(const core::Outgoing& outgoing, std::string_view action, core::CallContext context, pipeline::RequestTarget::Done done) {
+    auto id = core::MessageId::parse(outgoing.id);
+    if (!id) return done(id.error());
+    const auto text = outgoing.record.value_bytes();
+    std::string buffer;
+    auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at) : drivers::logs::LogLine{{"", std::string(drivers::logs::as_log_text(text, buffer))}};
+    if (!options_.name.empty() && !line.entry.name.empty() && line.entry.name != options_.name) keep_as_field(line.entry);
+    if (!options_.name.empty() || line.entry.name.empty()) line.entry.name = options_.name.empty() ? action : options_.name;
+    // Entries are listed by their times, so those of one batch must differ.
+    if (!line.time) last_time_ = std::max(outgoing.accepted_at, last_time_ + std::chrono::microseconds(1));
+    context.trace.trace_id = line.trace;
+    context.trace.parent_id.back() = 1;  // a trace context without a parent is not carried to another process
+    core::Request request{.id = std::move(id).value(),
+                          .action = std::string(core::actions::kLog),
+                          .payload = std::move(line.entry),
+                          .ack = core::Ack::stored,
+                          .accepted_at = line.time.value_or(last_time_)};
+    services_->send(std::move(request), std::move(context), std::move(done));
+  }
+
+  static void keep_as_field(core::LogEntry& entry) {
+    const auto member = runtime::JsonWriter().field("service", entry.name).take();
+    entry.fields = "{" + member + (entry.fields.size() > 2 ? "," + entry.fields.substr(1) : "}");
+  }
+
+  /// Entries after a failed one may be stored too. They are sent again, and recognised.
+  Result<void> settle(std::span<core::Outgoing> records, const LogAnswers& answers) {
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      const auto answer = answers.duplicates[i].value_or(core::unavailable("the logger has not answered in time"));
+      if (answer) {
+        records[i].stored = true;
+        skipped_records_ += answer.value();
+        continue;
+      }
+      auto error = answer.error();
+      if (error.kind == core::ErrorKind::invalid_argument || error.kind == core::ErrorKind::conflict) {
+        records[i].reject(std::move(error));
+        continue;
+      }
+      if (error.kind == core::ErrorKind::overloaded && i > 0) break;
+      error.kind = core::ErrorKind::unavailable;
+      error.sent = core::Sent::maybe;
+      return error;
+    }
+    return core::ok();
+  }
+
+  const LogOptions options_;
+  OwnServices* const services_;
+  drivers::logs::LogLineParser parser_;
+  core::Timestamp last_time_{};
+  std::atomic<std::uint64_t> skipped_records_ = 0;
+};
+
+}  // namespace
+
+const connectors::Connector kLogConnector{.schemes = {"log"},
+                                          .destination = [](const drivers::Endpoint& to) { return make_log_destination(to, nullptr); },
+                                          .summary = "Entries of the server's logger",
+                                          .example = "log:",
+                                          .guarantees = "Each message is stored once, by its id."};
+
+Result<std::unique_ptr<core::Destination>> make_log_destination(const drivers::Endpoint& to, OwnServices* services) {
+  LogOptions options;
+  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  if (!to.hosts.empty() || !to.path.empty()) return to.wrong("has no host or path: write log:, or log:?name=shop");
+  if (options.name.size() > 1024) return to.wrong("option name must have at most 1024 bytes");
+  return std::unique_ptr<core::Destination>(std::make_unique<LogDestination>(std::move(options), services));
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mongodb/address.hpp"
+
+#include <algorithm>
+
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/hex.hpp"
+
+namespace flexi::connectors::mongodb {
+
+namespace {
+
+// The driver ignores an option that it does not know, so a misspelt one would go unnoticed.
+constexpr std::string_view kDriverOptionPrefixes[] = {
+    "auth",
+    "tls",
+    "ssl",
+    "replicaset",
+    "directconnection",
+    "appname",
+    "compressors",
+    "zlibcompression",
+    "srv",
+    "loadbalanced",
+    "connecttimeoutms",
+    "sockettimeoutms",
+    "serverselection",
+    "heartbeatfrequencyms"};
+// Common in connection strings. Reads always use the primary, and writes wait for the majority.
+constexpr std::string_view kOverriddenOptions[] = {"w", "journal", "retrywrites", "retryreads", "readpreference", "maxpoolsize", "minpoolsize"};
+
+std::string uri_encoded(std::string_view text) {
+  std::string out;
+  for (const char& c : text) out += std::isalnum(static_cast<unsigned char>(c)) ? std::string(1, c) : "%" + runtime::to_hex(std::string_view(&c, 1));
+  return out;
+}
+
+}  // namespace
+
+core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Describe& describe) {
+  std::string query;
+  std::erase_if(endpoint.options, [&query](const auto& option) {
+    const auto key = runtime::in_lower_case(option.first);
+    const bool is_drivers = std::ranges::any_of(kDriverOptionPrefixes, [&key](auto prefix) { return key.starts_with(prefix); });
+    if (is_drivers) query.append(query.empty() ? "?" : "&").append(uri_encoded(key)).append("=").append(uri_encoded(option.second));
+    return is_drivers || std::ranges::count(kOverriddenOptions, key) > 0;
+  });
+  FLEXI_TRY(endpoint.read_options(describe));
+  const auto slash = std::min(endpoint.path.find('/'), endpoint.path.size());
+  Address address{endpoint.name, endpoint.scheme + "://", endpoint.path.substr(0, slash), endpoint.path.substr(std::min(slash + 1, endpoint.path.size()))};
+  if (address.database.empty() || address.database.find_first_of(". \"$") != std::string::npos || endpoint.path.find('\0') != std::string::npos)
+    return endpoint.wrong("names no database: write mongodb://user:password@host/database/collection");
+  if (!endpoint.user.empty()) address.uri += uri_encoded(endpoint.user) + (endpoint.password.empty() ? "" : ":" + uri_encoded(endpoint.password)) + "@";
+  for (const auto& host : endpoint.hosts) address.uri += host + (&host == &endpoint.hosts.back() ? "" : ",");
+  address.uri += (endpoint.hosts.empty() ? "localhost/" : "/") + uri_encoded(address.database) + query;
+  return address;
+}
+
+}  // namespace flexi::connectors::mongodb

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mongodb/connection.hpp"
+
+#include <algorithm>
+
+#include "drivers/mongo/libmongoc.hpp"
+
+namespace flexi::connectors::mongodb {
+
+using core::Result;
+using std::chrono::milliseconds;
+using namespace drivers::mongo;
+
+namespace {
+
+constexpr milliseconds kConnectTimeout{3'000};
+constexpr std::int32_t kBatchDocuments = 4096;
+
+core::Error driver_error(const std::string& name, const bson_error_t& error) {
+  const std::string words = error.message;
+  if (words.find("uthentication failed") != words.npos || error.domain == MONGOC_ERROR_SCRAM)
+    return core::unavailable(name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin", words);
+  if (error.domain == MONGOC_ERROR_SERVER_SELECTION) return core::unavailable(name + " can't be reached, or has no primary", words);
+  auto failure =
+      error.domain == MONGOC_ERROR_STREAM ? core::unavailable(name + ": the connection broke or timed out", words) : core::unavailable(name + ": " + words);
+  failure.sent = core::Sent::maybe;
+  return failure;
+}
+
+}  // namespace
+
+struct Connection::Impl {
+  std::string name, database;
+  milliseconds timeout;
+  std::unique_ptr<mongoc_client_t, Destroy<mongoc_client_destroy>> client{};
+  std::unique_ptr<mongoc_client_session_t, Destroy<mongoc_client_session_destroy>> session{};
+  Document options{};  ///< the session and the server, which a cursor requires to stay the same
+};
+
+Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Connection::~Connection() = default;
+
+Result<std::unique_ptr<Connection>> Connection::open(const Address& address, milliseconds timeout) {
+  start_driver();
+  bson_error_t error{};
+  const std::unique_ptr<mongoc_uri_t, Destroy<mongoc_uri_destroy>> uri(mongoc_uri_new_with_error(address.uri.c_str(), nullptr));
+  if (!uri) return core::invalid_argument(address.name + ": a host or a connection option is not valid");  // the driver's words may contain the password
+  for (const auto& [option, time] :
+       {std::pair(MONGOC_URI_SOCKETTIMEOUTMS, timeout), {MONGOC_URI_CONNECTTIMEOUTMS, kConnectTimeout}, {MONGOC_URI_SERVERSELECTIONTIMEOUTMS, kConnectTimeout}})
+    if (!mongoc_uri_has_option(uri.get(), option)) mongoc_uri_set_option_as_int32(uri.get(), option, static_cast<std::int32_t>(time.count()));
+  if (!mongoc_uri_has_option(uri.get(), MONGOC_URI_APPNAME)) mongoc_uri_set_appname(uri.get(), "flexiconnect");
+
+  auto impl = std::make_unique<Impl>(Impl{address.name, address.database, timeout});
+  impl->client.reset(mongoc_client_new_from_uri_with_error(uri.get(), &error));
+  if (!impl->client) return driver_error(address.name, error);
+  mongoc_client_set_error_api(impl->client.get(), MONGOC_ERROR_API_VERSION_2);
+  const std::unique_ptr<mongoc_server_description_t, Destroy<mongoc_server_description_destroy>>
+      server(mongoc_client_select_server(impl->client.get(), /*for_writes=*/true, nullptr, &error));
+  if (!server) return driver_error(address.name, error);
+  impl->options.int32("serverId", static_cast<std::int32_t>(mongoc_server_description_id(server.get())));
+  impl->session.reset(mongoc_client_start_session(impl->client.get(), nullptr, nullptr));
+  if (impl->session) mongoc_client_session_append(impl->session.get(), impl->options.get(), nullptr);
+  return std::unique_ptr<Connection>(new Connection(std::move(impl)));
+}
+
+Result<Document> Connection::run(const Document& command) {
+  bson_t reply;
+  bson_error_t error{};
+  const bool done = mongoc_client_command_with_opts(impl_->client.get(), impl_->database.c_str(), command.get(), nullptr, impl_->options.get(), &reply, &error);
+  Document copy(View{{reinterpret_cast<const char*>(bson_get_data(&reply)), reply.len}});
+  bson_destroy(&reply);
+  code_ = !done && error.domain == MONGOC_ERROR_SERVER ? static_cast<int>(error.code) : 0;
+  if (!done) return driver_error(impl_->name, error);
+  return copy;
+}
+
+Result<Document> Connection::write(Document command, bool durable) {
+  Document concern;
+  durable ? concern.text("w", "majority").boolean("j", true).int64("wtimeout", impl_->timeout.count() * 3 / 4) : concern.int32("w", 1);
+  FLEXI_TRY(auto reply, run(command.document("writeConcern", concern)));
+  if (!reply.view()["writeConcernError"]) return reply;
+  auto error = core::unavailable(impl_->name + ": the majority has not confirmed the write in time");
+  error.sent = core::Sent::maybe;
+  return error;
+}
+
+Cursor::~Cursor() {
+  if (id_ != 0) (void)connection_.run(Document().text("killCursors", collection_).array("cursors", Document().int64("0", id_)));
+}
+
+Result<void> Cursor::take(const Document& command) {
+  id_ = 0;
+  FLEXI_TRY(reply_, connection_.run(command));
+  id_ = state()["id"].integer();
+  return core::ok();
+}
+
+Result<void> Cursor::open(const Document& command) { return take(command); }
+
+Result<void> Cursor::fetch(milliseconds wait) {
+  Document command;
+  command.int64("getMore", id_).text("collection", collection_).int32("batchSize", kBatchDocuments);
+  if (wait.count() > 0) command.int64("maxTimeMS", wait.count());
+  return take(command);
+}
+
+std::vector<View> Cursor::batch() const { return (state()["nextBatch"] ? state()["nextBatch"] : state()["firstBatch"]).view().documents(); }
+
+Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,
+                         const std::function<void(std::string id, View document)>& on_document) {
+  if (ids.count() == 0) return core::ok();
+  Document command;
+  command.text("find", collection).document("filter", Document().document("_id", Document().array("$in", ids))).int32("batchSize", kBatchDocuments);
+  if (after_time != 0) command.document("readConcern", Document().text("level", "majority").timestamp("afterClusterTime", after_time));
+  Cursor cursor(connection, collection);
+  FLEXI_TRY(cursor.open(command));
+  for (;;) {
+    for (const auto document : cursor.batch()) on_document(id_bytes(document["_id"]), document);
+    if (!cursor.has_more()) return core::ok();
+    FLEXI_TRY(cursor.fetch());
+  }
+}
+
+core::Error write_error(const Address& address, View entry) {
+  // Bad values and names, validation, an immutable or invalid _id, duplicate or unindexable keys, and sizes.
+  constexpr int kDocumentCodes[] = {2, 9, 14, 15, 22, 28, 40, 52, 53, 54, 56, 57, 61, 66, 121, 171, 10334, 11000, 16755, 17280, 17419, 17420};
+  const std::string words(entry["errmsg"].bytes());
+  if (std::ranges::count(kDocumentCodes, entry["code"].integer()) > 0) return core::invalid_argument("the collection refuses the document: " + words);
+  return core::unavailable(address.name + ": " + words);
+}
+
+}  // namespace flexi::connectors::mongodb

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+
+#include "connectors/mongodb/address.hpp"
+#include "connectors/mongodb/document.hpp"
+
+namespace flexi::connectors::mongodb {
+
+/// Source: MongoDB manual, "Error Codes"
+namespace codes {
+inline constexpr int kUnauthorized = 13, kDuplicateKey = 11000, kHistoryLost = 286, kStreamFatal = 280, kUnknownStage = 40324;
+}
+
+/// One session with one server, the primary or a router. After an error that is not the server's answer, it must be opened again.
+/// Lifetime/threads: one thread, which it blocks
+class Connection {
+ public:
+  /// @param timeout of each command, unless the address has socketTimeoutMS
+  static core::Result<std::unique_ptr<Connection>> open(const Address& address, std::chrono::milliseconds timeout);
+  ~Connection();
+
+  /// @return the reply; unavailable, beginning with the address
+  core::Result<Document> run(const Document& command);
+  /// The server's code of the last error. 0: it gave none.
+  int code() const { return code_; }
+
+  /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
+  /// @return the reply, which may have writeErrors
+  core::Result<Document> write(Document command, bool durable);
+
+ private:
+  struct Impl;
+  explicit Connection(std::unique_ptr<Impl> impl);
+
+  const std::unique_ptr<Impl> impl_;
+  int code_ = 0;
+};
+
+/// Reads the batches of a find or an aggregate.
+/// Lifetime/threads: of its connection
+class Cursor {
+ public:
+  Cursor(Connection& connection, std::string collection) : connection_(connection), collection_(std::move(collection)) {}
+  ~Cursor();
+
+  core::Result<void> open(const Document& command);
+  /// @param wait how long a change stream waits for an event
+  core::Result<void> fetch(std::chrono::milliseconds wait = {});
+  /// These are valid until the next fetch().
+  std::vector<View> batch() const;
+  View state() const { return reply_.view()["cursor"].view(); }
+  bool has_more() const { return id_ != 0; }
+
+ private:
+  core::Result<void> take(const Document& command);
+
+  Connection& connection_;
+  const std::string collection_;
+  Document reply_;
+  std::int64_t id_ = 0;
+};
+
+/// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is committed up to this cluster time; 0: no condition
+core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,
+                               const std::function<void(std::string id, View document)>& on_document);
+
+/// The error of one entry of writeErrors: invalid_argument if it concerns the document, otherwise unavailable.
+core::Error write_error(const Address& address, View entry);
+
+}  // namespace flexi::connectors::mongodb

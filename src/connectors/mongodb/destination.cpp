@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// Stores messages as documents, in order. The delivery state is their _id: after a crash or an unknown outcome, they are written again, and those
+// that the collection already has are recognised.
+#include <map>
+
+#include "connectors/mongodb/document_id.hpp"
+#include "connectors/mongodb/mongodb.hpp"
+#include "connectors/mongodb/write_options.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::connectors::mongodb {
+
+using core::Result;
+
+namespace {
+
+class CollectionDestination final : public core::Destination {
+ public:
+  CollectionDestination(Address address, WriteOptions options)
+      : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)), converter_(options_.fractions == "decimal") {}
+
+  Result<void> deliver(const core::Delivery& delivery) override {
+    if (!connection_) {
+      FLEXI_TRY(connection_, Connection::open(address_, kWriteTimeout));
+    }
+    auto result = store(convert(delivery.records));
+    if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;
+    return result;
+  }
+
+  std::uint64_t skipped_records() const override { return skipped_records_; }
+  Result<std::string> probe() override { return probe_destination(address_); }
+
+ private:
+  struct Pending {
+    core::Outgoing* outgoing;
+    Document document;
+  };
+
+  /// The first records, as many as fit into one command.
+  std::vector<Pending> convert(std::span<core::Outgoing> records) {
+    std::vector<Pending> pending;
+    for (std::size_t bytes = 0; auto& outgoing : records) {
+      auto document = document_of(outgoing);
+      if (!document) {
+        outgoing.reject(std::move(document).error());
+        continue;
+      }
+      if ((bytes += document.value().view().bytes.size()) > kCommandBytes && !pending.empty()) break;
+      pending.push_back({&outgoing, std::move(document).value()});
+    }
+    return pending;
+  }
+
+  Result<Document> document_of(const core::Outgoing& outgoing) {
+    static const std::string kOwnId[] = {"_id"};
+    Document document;
+    if (!options_.payload.empty()) {
+      document.text("_id", outgoing.id).text(options_.payload, drivers::wire::payload_of(outgoing.record).text);
+      FLEXI_TRY(append_fields(document, converter_, {}));
+      return document;
+    }
+    if (!parser_.parse(outgoing.record.value_bytes()))
+      return core::invalid_argument("a document must be a JSON object; to store other messages, name a field for them with ?payload=");
+    const auto& fields = parser_.members();
+    const bool has_id = std::ranges::count(fields, "_id", &runtime::JsonMember::name) > 0;
+    if (has_id && !key_.empty() && !std::ranges::equal(key_, kOwnId))
+      return core::invalid_argument("the document has an _id of its own, which ?key= would replace");
+    if (key_.empty() && !has_id) document.text("_id", outgoing.id);
+    FLEXI_TRY(append_id(document, converter_, has_id ? kOwnId : std::span<const std::string>(key_), fields));
+    FLEXI_TRY(append_fields(document, converter_, fields));
+    return document;
+  }
+
+  Document command_for(const std::vector<Pending>& pending) const {
+    Document entries, command;
+    for (const auto& [outgoing, document] : pending) {
+      if (!options_.upsert) entries.document(entries.next_index(), document);
+      else entries.document(entries.next_index(), Document().document("q", id_filter(document)).document("u", document).boolean("upsert", true));
+    }
+    command.text(options_.upsert ? "update" : "insert", address_.collection).array(options_.upsert ? "updates" : "documents", entries);
+    return command;
+  }
+
+  Result<void> store(std::vector<Pending> pending) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    for (bool is_first = true; !pending.empty() && (is_first || std::chrono::steady_clock::now() < deadline); is_first = false) {
+      FLEXI_TRY(const auto reply, connection_->write(command_for(pending), true));
+      const auto failure = reply.view()["writeErrors"].view().first().view();
+      const auto written = failure ? std::min(static_cast<std::size_t>(failure["index"].integer()), pending.size() - 1) : pending.size();
+      for (auto& each : std::span(pending).first(written)) each.outgoing->stored = true;
+      if (failure) {
+        FLEXI_TRY(settle(std::span(pending).subspan(written), failure));
+      }
+      std::erase_if(pending, [](auto& each) { return each.outgoing->finished(); });
+    }
+    return core::ok();
+  }
+
+  /// Finishes the first record, whose write has failed, and the known ones that follow it.
+  Result<void> settle(std::span<Pending> rest, View failure) {
+    auto error = write_error(address_, failure);
+    if (error.kind != core::ErrorKind::invalid_argument) return error;
+    if (failure["code"].integer() == codes::kDuplicateKey && !options_.upsert) {
+      FLEXI_TRY(recognise(rest));
+    }
+    if (!rest.front().outgoing->finished()) rest.front().outgoing->reject(std::move(error));
+    return core::ok();
+  }
+
+  Result<void> recognise(std::span<Pending> rest) {
+    Document ids;
+    for (const auto& each : rest) ids.copy(ids.next_index(), each.document.view()["_id"]);
+    std::map<std::string, std::size_t> digests;
+    const std::hash<std::string_view> digest;
+    FLEXI_TRY(find_by_ids(*connection_, address_.collection, ids, 0, [&](std::string id, View document) { digests[std::move(id)] = digest(document.bytes); }));
+    for (auto& [outgoing, document] : rest) {
+      const auto id = document.view()["_id"];
+      const auto known = digests.find(id_bytes(id));
+      if (known == digests.end()) break;
+      // Our ids are unique, but a document's own may belong to another, which must not pass for a duplicate.
+      if (id.bytes() == outgoing->id || known->second == digest(document.view().bytes)) outgoing->stored = true, ++skipped_records_;
+      else outgoing->reject(core::conflict("the collection has another document with this _id (to replace it, add ?upsert=yes)"));
+    }
+    return core::ok();
+  }
+
+  const Address address_;
+  const WriteOptions options_;
+  const std::vector<std::string> key_;
+  JsonConverter converter_;
+  runtime::JsonMembers parser_;
+  std::unique_ptr<Connection> connection_;
+  std::atomic<std::uint64_t> skipped_records_ = 0;
+};
+
+}  // namespace
+
+Result<std::string> probe_destination(const Address& address) {
+  FLEXI_TRY(const auto connection, Connection::open(address, std::chrono::seconds(2)));
+  FLEXI_TRY(connection->run(Document().int32("listCollections", 1).boolean("nameOnly", true).boolean("authorizedCollections", true)));
+  return std::string();
+}
+
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  WriteOptions options;
+  FLEXI_TRY(auto address, Address::of(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  if (!options.payload.empty() && (!options.key.empty() || options.apply == "changes" || options.payload == "_id"))
+    return to.wrong("option payload must not be _id, and excludes key and apply=changes");
+  if (options.apply == "changes") return make_change_destination(std::move(address), options);
+  if (address.collection.empty()) return to.wrong("names no collection: write mongodb://user:password@host/database/collection");
+  return std::unique_ptr<core::Destination>(std::make_unique<CollectionDestination>(std::move(address), std::move(options)));
+}
+
+}  // namespace flexi::connectors::mongodb

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "connectors/mongodb/extended_json.hpp"
+
+namespace flexi::connectors::mongodb {
+
+/// Appends `_id`: the value of a single field, or a document of several. @return invalid_argument if one of them has no value
+inline core::Result<void> append_id(Document& to, JsonConverter& converter, std::span<const std::string> names, std::span<const runtime::JsonMember> fields) {
+  Document compound;
+  for (const auto& name : names) {
+    const auto field = std::ranges::find(fields, name, &runtime::JsonMember::name);
+    if (field == fields.end() || (field->kind == runtime::JsonMember::Kind::null && name != "_id"))
+      return core::invalid_argument("the key's field \"" + name + "\" has no value");
+    FLEXI_TRY(names.size() == 1 ? converter.append(to, "_id", *field) : converter.append(compound, name, *field));
+  }
+  if (names.size() > 1) to.document("_id", compound);
+  return core::ok();
+}
+
+/// $eq keeps an id from being read as an operator.
+inline Document id_filter(const Document& document) {
+  Document filter;
+  filter.document("_id", Document().copy("$eq", document.view()["_id"]));
+  return filter;
+}
+
+/// Appends all but `_id`. @return invalid_argument also if the document has become too large
+inline core::Result<void> append_fields(Document& to, JsonConverter& converter, std::span<const runtime::JsonMember> fields) {
+  for (const auto& field : fields) {
+    FLEXI_TRY(field.name == "_id" ? core::ok() : converter.append(to, field.name, field));
+  }
+  if (to.view().bytes.size() > kMaxDocumentBytes) return core::invalid_argument("the document has more than 16 MiB, which is MongoDB's limit");
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::mongodb

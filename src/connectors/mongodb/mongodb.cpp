@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mongodb/mongodb.hpp"
+
+#include "connectors/mongodb/position.hpp"
+
+namespace flexi::connectors::mongodb {
+
+namespace {
+
+std::string describe_position(const std::string& checkpoint) {
+  const auto position = Position::parse(checkpoint);
+  if (position.run.empty()) return "the beginning";
+  return (position.in_snapshot ? "in the snapshot, after " : "in the change stream, after ") + std::to_string(position.count) + " records";
+}
+
+}  // namespace
+
+const Connector kConnector{
+    .schemes = {"mongodb", "mongodb+srv"},
+    .source = make_source,
+    .destination = make_destination,
+    .position = Connector::Position::checkpoint,
+    .describe_checkpoint = describe_position,
+    .can_peek = true,
+    .summary = "Documents and changes of a MongoDB collection",
+    .example = "mongodb://user:password@host/database/collection",
+    .guarantees = "Order is kept. A snapshot is followed by each change, without a gap. Each message is stored once, by its _id."};
+
+}  // namespace flexi::connectors::mongodb

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <deque>
+
+#include "connectors/postgres/row_converter.hpp"
+#include "drivers/changes/change_event.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// A table that changes are applied to. Its definition has no connection.
+struct Mirror {
+  TableAddress address;
+  Table definition{};
+  std::vector<std::string> primary_key{};
+};
+
+/// A change in the terms of its mirror.
+struct RowChange {
+  Target target{};
+  Row row{};                           ///< of a delete, only the key
+  std::vector<const Column*> reset{};  ///< columns whose fields a document does not have
+};
+
+/// Lifetime/threads: one thread
+class ChangeConverter {
+ public:
+  /// @param document_column WriteOptions::document
+  explicit ChangeConverter(std::string document_column) : document_column_(std::move(document_column)) {}
+
+  /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column; invalid_argument for a wrong value
+  core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  /// Valid until the next call, and while the event is.
+  const RowChange& change() const { return change_; }
+
+ private:
+  using Cell = std::optional<std::string_view>;
+
+  core::Result<void> add_key(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  core::Result<void> add_fields(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  core::Result<void> add_cell(const Column& column, Cell cell);
+  Cell cell_of(const runtime::JsonMember& field, const Column& column);
+  /// The text within {"$oid": …} and the like. None for other objects.
+  Cell unwrap(std::string_view object, const Column& column);
+  std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
+
+  const std::string document_column_;
+  runtime::JsonMembers outer_parser_, inner_parser_;
+  std::deque<std::string> texts_;
+  RowChange change_;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads the changes of some tables: a snapshot of each, then the slot's stream.
+//
+// Invariant: a snapshot is that of a new slot, which waits for all open transactions. The stream begins no later, so there is no gap.
+// Recovery: an interrupted snapshot continues after its last key, in a newer snapshot. The stream then repeats changes that those rows already
+//   show, and ends in the same state. An interrupted transaction is sent again from its start, and its first records are skipped by their ordinals.
+
+#include "connectors/postgres/changes/event_writer.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// The state of one run.
+struct Capture {
+  core::Intake& intake;
+  Catalog& catalog;
+  std::string database, publication;
+  std::vector<CapturedTable> tables{};
+  ChangePosition position{};
+
+  bool has_snapshot_of(const CapturedTable& table) const {
+    const auto found = position.tables.find(table.quoted());
+    return found != position.tables.end() && found->second == table.oid;
+  }
+};
+
+/// Of the tables that have none. It returns early if the intake is stopping.
+/// @param exported the name of a slot's snapshot; empty: any will do @param lsn of that snapshot
+core::Result<void> read_snapshots(Capture& capture, const std::string& exported, Lsn lsn);
+
+/// Returns when the intake is stopping, or a table has left the publication.
+core::Result<void> read_changes(Capture& capture, pg::BlockingConnection& replication);
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/changes/catalog.hpp"
+
+#include <algorithm>
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::seconds kCatalogTimeout{30};
+
+constexpr const char* kSelectCapturedTable = R"(
+SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistence::text, pg_has_role(relowner, 'USAGE'),
+       has_any_column_privilege(c.oid, 'SELECT'), current_user::text,
+       (SELECT min(l.oid::regclass::text) FROM pg_class l
+        WHERE l.oid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)) AND l.relkind = 'r' AND l.relreplident <> 'f' AND NOT EXISTS (
+          SELECT FROM pg_index WHERE indrelid = l.oid AND indimmediate AND indisvalid
+          AND CASE l.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END))
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
+
+constexpr const char* kSelectPublishedColumns = "SELECT attname::text, atttypid::bigint FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
+                                                "attisdropped AND attgenerated = '' ORDER BY attnum";
+
+constexpr const char* kSelectKey = R"(
+SELECT attname::text FROM pg_class c JOIN pg_index ON indrelid = c.oid, unnest(indkey) WITH ORDINALITY AS k(number, place), pg_attribute
+WHERE c.oid = $1::oid AND indimmediate AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
+AND place <= indnkeyatts AND attrelid = c.oid AND attnum = number ORDER BY place)";
+
+constexpr const char* kSelectSlot = R"(
+SELECT database = current_database() AND plugin = 'pgoutput', wal_status = 'lost', active_pid, confirmed_flush_lsn::text,
+       greatest(pg_current_wal_lsn() - restart_lsn, 0)::bigint
+FROM pg_replication_slots WHERE slot_name = $1::text)";
+
+constexpr const char* kSelectPublishedTables = R"(
+SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate, to_regclass(format('%I.%I', coalesce(schemaname, '?'), coalesce(tablename, '?')))::oid::bigint
+FROM pg_publication LEFT JOIN pg_publication_tables USING (pubname) WHERE pubname = $1::text)";
+
+// Before version 15 there are no such columns.
+constexpr const char* kSelectRestrictions = R"(
+SELECT to_jsonb(p) ->> 'rowfilter', jsonb_array_elements_text(to_jsonb(p) -> 'attnames') FROM pg_publication_tables p
+WHERE pubname = $1::text AND schemaname = $2::text AND tablename = $3::text)";
+
+}  // namespace
+
+Result<void> set_output_styles(pg::BlockingConnection& connection) {
+  FLEXI_TRY(connection.run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits = 3; SET bytea_output = hex;"
+                           "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0",
+                           kCatalogTimeout));
+  return core::ok();
+}
+
+core::Error with_server_words(core::Error error) {
+  if (error.detail.starts_with("PostgreSQL ") && !error.detail.starts_with("PostgreSQL 08")) error = core::unavailable(error.detail);
+  return error;
+}
+
+std::string quoted_literal(std::string_view text) {
+  std::string literal = "E'";
+  for (const char c : text) literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
+  return literal + '\'';
+}
+
+Result<Catalog> Catalog::open(const TableAddress& address, const std::function<bool()>& interrupted) {
+  Catalog catalog;
+  FLEXI_TRY(catalog.connection_, connect(address, interrupted));
+  FLEXI_TRY(set_output_styles(*catalog.connection_));
+  return catalog;
+}
+
+Result<pg::Rows> Catalog::ask(const std::string& sql, const std::vector<pg::Value>& values) {
+  auto rows = connection_->ask(sql, values, kCatalogTimeout);
+  return rows ? std::move(rows) : with_server_words(std::move(rows).error());
+}
+
+Result<void> Catalog::check_wal_level() {
+  FLEXI_TRY(const auto rows, ask("SELECT current_setting('wal_level'), pg_is_in_recovery()"));
+  if (rows.integer(0, 1) != 0) return core::unavailable("the server is a standby: changes are read from the primary");
+  if (rows.text(0, 0) == "logical") return core::ok();
+  return core::invalid_argument("the server's wal_level is " + std::string(rows.text(0, 0)) +
+                                ". This would do, with a restart of the server: ALTER SYSTEM SET wal_level = logical");
+}
+
+Result<CapturedTable> Catalog::table(const std::string& written, bool needs_identity) {
+  TableAddress address;
+  address.set_table(written);
+  FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(address.table)}));
+  if (rows.size() == 0) return core::not_found("there is no table " + address.table + " (names are case-sensitive; write schema.table for another schema)");
+  CapturedTable table{static_cast<std::uint32_t>(rows.integer(0, 0)), std::string(rows.text(0, 1)), std::string(rows.text(0, 2)), rows.text(0, 3) == "p",
+                      rows.integer(0, 5) != 0};
+  const auto name = table.quoted();
+  if (rows.text(0, 3) != "r" && !table.is_partitioned) return core::invalid_argument(name + " is not a table: name the tables that it reads");
+  if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. This would do: ALTER TABLE " + name + " SET LOGGED");
+  if (rows.integer(0, 6) == 0)
+    return core::invalid_argument("the role may not read " + name + ". This would do: GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7)));
+  if (needs_identity && !rows.is_null(0, 8))
+    return core::invalid_argument(std::string(rows.text(0, 8)) +
+                                  " has no replica identity, so publishing it would make the application's UPDATEs and DELETEs fail. Add a primary key that is "
+                                  "not deferrable, or run: ALTER TABLE " +
+                                  std::string(rows.text(0, 8)) + " REPLICA IDENTITY FULL");
+  FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
+  for (int row = 0; row < columns.size(); ++row)
+    table.columns.push_back({std::string(columns.text(row, 0)), static_cast<std::uint32_t>(columns.integer(row, 1))});
+  FLEXI_TRY(table.key, key_of(table.oid));
+  for (const auto& column : table.key)
+    if (std::ranges::count(table.columns, column, &RelationColumn::name) == 0)
+      return core::invalid_argument("the key of " + name + " has the generated column \"" + column + "\", which PostgreSQL does not publish");
+  return table;
+}
+
+Result<std::vector<std::string>> Catalog::key_of(std::uint32_t table) {
+  FLEXI_TRY(const auto rows, ask(kSelectKey, {pg::number(table)}));
+  std::vector<std::string> key;
+  for (int row = 0; row < rows.size(); ++row) key.emplace_back(rows.text(row, 0));
+  return key;
+}
+
+Result<ValueType> Catalog::type(std::uint32_t oid) {
+  if (const auto known = types_.find(oid); known != types_.end()) return known->second;
+  FLEXI_TRY(const auto rows, ask("SELECT typbasetype::bigint, CASE WHEN typoutput = 'array_out'::regproc AND typdelim = ',' THEN typelem::bigint END "
+                                 "FROM pg_type WHERE oid = $1::oid",
+                                 {pg::number(oid)}));
+  ValueType found{ValueType::kind_of(oid)};
+  if (const auto base = rows.size() > 0 ? rows.integer(0, 0) : 0; base != 0) {
+    FLEXI_TRY(found, type(static_cast<std::uint32_t>(base)));
+  } else if (rows.size() > 0 && !rows.is_null(0, 1)) {
+    FLEXI_TRY(const auto element, type(static_cast<std::uint32_t>(rows.integer(0, 1))));
+    if (!element.is_array) found = {element.kind, true};
+  }
+  return types_[oid] = found;
+}
+
+Result<std::optional<SlotState>> Catalog::slot(const std::string& name) {
+  FLEXI_TRY(const auto rows, ask(kSelectSlot, {pg::text(name)}));
+  if (rows.size() == 0) return std::optional<SlotState>();
+  return std::optional(SlotState{rows.integer(0, 0) != 0, rows.integer(0, 1) != 0, rows.integer(0, 2), parse_lsn(rows.text(0, 3)),
+                                 static_cast<std::uint64_t>(rows.integer(0, 4))});
+}
+
+Result<void> Catalog::check_free_slots(int count) {
+  FLEXI_TRY(const auto rows, ask("SELECT current_setting('max_replication_slots')::int, count(*) FROM pg_replication_slots"));
+  if (rows.integer(0, 1) + count <= rows.integer(0, 0)) return core::ok();
+  return core::unavailable("all replication slots are in use. Drop one with `flexiconnect slots`, or restart the server after: ALTER SYSTEM SET "
+                           "max_replication_slots = " +
+                           std::to_string(rows.integer(0, 1) + 10));
+}
+
+Result<std::optional<std::set<std::uint32_t>>> Catalog::published_tables(const std::string& publication) {
+  FLEXI_TRY(const auto rows, ask(kSelectPublishedTables, {pg::text(publication)}));
+  std::optional<std::set<std::uint32_t>> tables;
+  if (rows.size() == 0) return tables;
+  if (rows.integer(0, 0) == 0)
+    return core::invalid_argument("the publication leaves out some kinds of changes. This would do: ALTER PUBLICATION " + pg::quoted_name(publication) +
+                                  " SET (publish = 'insert, update, delete, truncate')");
+  tables.emplace();
+  for (int row = 0; row < rows.size(); ++row)
+    if (!rows.is_null(row, 1)) tables->insert(static_cast<std::uint32_t>(rows.integer(row, 1)));
+  return tables;
+}
+
+Result<void> Catalog::restrict(CapturedTable& table, const std::string& publication) {
+  FLEXI_TRY(const auto rows, ask(kSelectRestrictions, {pg::text(publication), pg::text(table.schema), pg::text(table.name)}));
+  if (rows.size() == 0) return core::ok();
+  table.row_filter = rows.text(0, 0);
+  std::set<std::string_view> published;
+  for (int row = 0; row < rows.size(); ++row) published.insert(rows.text(row, 1));
+  std::erase_if(table.columns, [&published](auto& column) { return !published.contains(column.name); });
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sets up the publication and the slot. Nothing is created before all checks have passed.
+#include "connectors/postgres/changes/change_source.hpp"
+
+#include <algorithm>
+#include <random>
+
+#include "connectors/postgres/changes/capture.hpp"
+#include "core/destination.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/murmur.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+using pg::quoted_name;
+
+namespace {
+
+constexpr std::size_t kMaxSlotName = 63;
+constexpr std::string_view kSlotCharacters = "abcdefghijklmnopqrstuvwxyz0123456789_";
+/// A new slot waits for all transactions that are open.
+constexpr std::chrono::hours kSlotCreationTimeout{24};
+
+/// Slots are shared by all databases of a server, and an action may have several sources.
+std::string default_slot(const std::string& reader, const std::string& database, const std::string& tables) {
+  auto name = runtime::in_lower_case(reader.substr(0, 50));
+  std::ranges::replace_if(
+      name, [](char c) { return kSlotCharacters.find(c) == kSlotCharacters.npos; }, '_');
+  return name + "_" + std::to_string(runtime::murmur64(reader + "\n" + database + "\n" + tables) % 1'000'000'000);
+}
+
+core::Error changes_missed(const std::string& cause) {
+  return core::invalid_argument(cause + ", so changes are missing. To begin again with a snapshot, run `flexiconnect sources reset`, or `copy --restart`");
+}
+
+class ChangeSource final : public core::Source {
+ public:
+  ChangeSource(TableAddress address, ChangeOptions options, std::string database, std::string default_slot, bool peek)
+      : address_(std::move(address)), options_(std::move(options)), database_(std::move(database)), default_slot_(std::move(default_slot)), peek_(peek) {}
+
+  Result<void> run(core::Intake& intake) override {
+    for (;;) {
+      auto result = peek_ ? peek(intake) : capture(intake);
+      if (intake.stopping() || (result && peek_)) return core::ok();
+      if (!result) return named(std::move(result).error());
+      while (!intake.flush(std::chrono::seconds(1)) && !intake.stopping()) continue;
+    }
+  }
+
+  bool redelivers() const override { return false; }
+
+  Result<std::string> probe() override {
+    const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
+    auto found = inspect([deadline] { return std::chrono::steady_clock::now() > deadline; });
+    return found ? std::move(found) : named(std::move(found).error());
+  }
+
+ private:
+  using Interrupted = std::function<bool()>;
+  using Published = std::optional<std::set<std::uint32_t>>;
+
+  core::Error named(core::Error error) const { return error.message.starts_with(address_.name) ? error : about(address_, std::move(error)); }
+  const std::string& configured_slot() const { return options_.slot.empty() ? default_slot_ : options_.slot; }
+  const std::string& publication_of(const std::string& slot) const { return options_.publication.empty() ? slot : options_.publication; }
+
+  Result<std::vector<CapturedTable>> find_tables(Catalog& catalog) const {
+    std::vector<CapturedTable> tables;
+    for (const auto& name : runtime::parse_list(options_.changes)) {
+      FLEXI_TRY(auto table, catalog.table(name, !peek_));
+      if (std::ranges::count(tables, table.oid, &CapturedTable::oid) == 0) tables.push_back(std::move(table));
+    }
+    return tables;
+  }
+
+  Result<std::unique_ptr<pg::BlockingConnection>> connect_replication(const Interrupted& interrupted) const {
+    FLEXI_TRY(auto connection, connect(address_, interrupted, {{"replication", "database"}}));
+    FLEXI_TRY(set_output_styles(*connection));
+    return connection;
+  }
+
+  Result<std::string> inspect(const Interrupted& interrupted) const {
+    FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
+    FLEXI_TRY(catalog.check_wal_level());
+    FLEXI_TRY(const auto tables, find_tables(catalog));
+    FLEXI_TRY(connect_replication(interrupted));
+    const auto& publication = publication_of(configured_slot());
+    FLEXI_TRY(const auto published, catalog.published_tables(publication));
+    FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication, published));
+    return std::string();
+  }
+
+  Result<void> peek(core::Intake& intake) const {
+    FLEXI_TRY(auto catalog, Catalog::open(address_, [&intake] { return intake.stopping(); }));
+    Capture capture{intake, catalog, database_, options_.publication};
+    FLEXI_TRY(capture.tables, find_tables(catalog));
+    FLEXI_TRY(restrict_tables(capture));
+    intake.report_connected();
+    return read_snapshots(capture, {}, 0);
+  }
+
+  static Result<void> restrict_tables(Capture& capture) {
+    for (auto& table : capture.tables) {
+      FLEXI_TRY(capture.catalog.restrict(table, capture.publication));
+    }
+    return core::ok();
+  }
+
+  Result<void> capture(core::Intake& intake) const {
+    const Interrupted interrupted = [&intake] { return intake.stopping(); };
+    FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
+    FLEXI_TRY(catalog.check_wal_level());
+    Capture capture{intake, catalog, database_, {}};
+    auto& position = capture.position = ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
+    if (!options_.slot.empty() && options_.slot != position.slot) return changes_missed("its position belongs to the slot " + position.slot);
+    capture.publication = publication_of(position.slot);
+    FLEXI_TRY(const bool has_slot, check_slot(capture));
+    FLEXI_TRY(capture.tables, find_tables(catalog));
+    FLEXI_TRY(auto replication, connect_replication(interrupted));
+    FLEXI_TRY(catalog.check_free_slots(has_slot ? 0 : 1));
+    FLEXI_TRY(publish(capture));
+    FLEXI_TRY(restrict_tables(capture));
+    if (!std::ranges::all_of(capture.tables, [&capture](auto& table) { return capture.has_snapshot_of(table); })) {
+      FLEXI_TRY(take_snapshot(capture, *replication, has_slot));
+      replication.reset();  // drops a temporary slot
+      if (intake.stopping()) return core::ok();
+      FLEXI_TRY(replication, connect_replication(interrupted));
+    }
+    return read_changes(capture, *replication);
+  }
+
+  /// @return whether it exists
+  Result<bool> check_slot(Capture& capture) const {
+    const auto& position = capture.position;
+    const auto slot = "the replication slot " + position.slot;
+    FLEXI_TRY(auto state, capture.catalog.slot(position.slot));
+    // The server takes a moment to notice that our previous connection has ended.
+    for (int attempt = 0; attempt < 20 && state && state->reader_pid != 0 && capture.intake.sleep(std::chrono::milliseconds(50)); ++attempt) {
+      FLEXI_TRY(state, capture.catalog.slot(position.slot));
+    }
+    if (state) capture.intake.report_retained(state->retained_bytes);
+    if (state && !state->is_ours) return core::invalid_argument(slot + " belongs to another database or plug-in: name another with ?slot=");
+    if (state && state->reader_pid != 0) return core::unavailable(slot + " is in use by the server process " + std::to_string(state->reader_pid));
+    if (position.lsn == 0 && state && state->is_lost) {
+      FLEXI_TRY(capture.catalog.ask("SELECT pg_drop_replication_slot($1::name)", {pg::text(position.slot)}));
+      return false;
+    }
+    if (position.lsn == 0) return state.has_value();
+    if (!state) return changes_missed(slot + " no longer exists (it was dropped, or lost in a failover or restore)");
+    if (state->is_lost) return changes_missed(slot + " fell behind max_slot_wal_keep_size and was invalidated");
+    if (state->confirmed > position.lsn) return changes_missed(slot + " has been advanced by another reader, or this data folder was restored");
+    return true;
+  }
+
+  /// @return what makes the publication match the tables; empty: nothing is needed
+  Result<std::string> publication_statement(Catalog& catalog, const std::vector<CapturedTable>& tables, const std::string& name,
+                                            const Published& published) const {
+    const bool is_own = options_.publication.empty();
+    std::string all, missing;
+    for (const auto& table : tables) {
+      all.append(all.empty() ? "" : ", ").append(table.only());
+      if (!published || !published->contains(table.oid)) missing.append(missing.empty() ? "" : ", ").append(table.only());
+    }
+    if (missing.empty() && (!is_own || published->size() == tables.size())) return std::string();
+    const auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true)"
+                                : "ALTER PUBLICATION " + quoted_name(name) + (is_own ? " SET TABLE " + all : " ADD TABLE " + missing);
+    if (!is_own)
+      return core::invalid_argument("the publication does not have all tables (a partitioned one needs publish_via_partition_root). This would do: " + sql);
+    FLEXI_TRY(const auto may_create, catalog.ask("SELECT has_database_privilege(current_database(), 'CREATE')"));
+    if (std::ranges::all_of(tables, &CapturedTable::is_owned) && (published || may_create.integer(0, 0) != 0)) return sql;
+    return core::invalid_argument("the role may not publish these tables. Add ?publication=" + name + " after their owner has run: " + sql);
+  }
+
+  Result<void> publish(Capture& capture) const {
+    auto& position = capture.position;
+    FLEXI_TRY(const auto published, capture.catalog.published_tables(capture.publication));
+    if (!published && position.lsn != 0) return changes_missed("the publication " + capture.publication + " no longer exists");
+    FLEXI_TRY(const auto sql, publication_statement(capture.catalog, capture.tables, capture.publication, published));
+    std::erase_if(position.tables, [&capture](auto& entry) { return std::ranges::count(capture.tables, entry.first, &CapturedTable::quoted) == 0; });
+    for (const auto& table : capture.tables) {
+      const auto known = position.tables.find(table.quoted());
+      if (known == position.tables.end() || known->second == 0 || (known->second == table.oid && published->contains(table.oid))) continue;
+      capture.intake.report_lost(0, table.quoted() + " was created again, or had left the publication" + (options_.snapshot ? "; a new snapshot follows" : ""));
+      known->second = 0;
+    }
+    // Once the publication is altered, nothing else tells that a table had left it.
+    if (position.lsn != 0 && !(capture.intake.push(position.str()) && capture.intake.flush(std::chrono::seconds(30))))
+      return core::unavailable("its position cannot be saved");
+    if (!sql.empty()) {
+      FLEXI_TRY(capture.catalog.ask(sql));
+    }
+    return core::ok();
+  }
+
+  /// An existing slot is kept, and a temporary one provides the snapshot.
+  Result<void> take_snapshot(Capture& capture, pg::BlockingConnection& replication, bool has_slot) const {
+    auto& position = capture.position;
+    FLEXI_TRY(capture.catalog.check_free_slots(1));
+    const auto name = has_slot ? "flexiconnect_snapshot_" + std::to_string(std::random_device()()) + " TEMPORARY" : quoted_name(position.slot);
+    if (!has_slot)
+      capture.intake.report_notice("creating the replication slot " + position.slot +
+                                   ", once open transactions have ended. It retains WAL whenever this source is not running: see `flexiconnect slots --help`");
+    auto created = replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput EXPORT_SNAPSHOT", kSlotCreationTimeout);
+    if (!created) return with_server_words(std::move(created).error());
+    const auto lsn = parse_lsn(created.value().text(0, 1));
+    if (position.lsn == 0) position.first_lsn = position.lsn = lsn;
+    capture.intake.report_connected();
+    if (options_.snapshot) return read_snapshots(capture, std::string(created.value().text(0, 2)), lsn);
+    for (const auto& table : capture.tables) position.tables[table.quoted()] = table.oid;
+    capture.intake.push(position.str());
+    return core::ok();
+  }
+
+  const TableAddress address_;
+  const ChangeOptions options_;
+  const std::string database_, default_slot_;
+  const bool peek_;
+};
+
+}  // namespace
+
+void ChangeOptions::describe(runtime::OptionVisitor& v) {
+  v.field("changes", changes, "Tables, separated by commas, whose inserts, updates, deletes and truncates are read; the address then ends with the database");
+  v.field("snapshot", snapshot, "With changes: begin with the rows that the tables have");
+  v.field("slot", slot, "With changes: the replication slot; by default one that is named after the action");
+  v.field("publication", publication, "With changes: an existing publication, which is never altered; by default one is created under the slot's name");
+}
+
+Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from, const ChangeOptions& options, const TableAddress::Tls& tls) {
+  for (const auto& [name, value] : from.options)
+    if (name == "cursor" || name == "payload" || name == "listen" || name == "poll") return from.wrong("option " + name + " has no effect with changes");
+  const auto database = from.path.substr(0, from.path.find('/'));
+  if (runtime::parse_list(options.changes).empty() || from.path.size() > database.size() + 1)
+    return from.wrong("the tables are named by the option alone: write postgres://user:password@host/database?changes=orders,customers");
+  if (options.slot.size() > kMaxSlotName || options.slot.find_first_not_of(kSlotCharacters) != std::string::npos)
+    return from.wrong("option slot must have at most 63 lower-case letters, digits and underscores");
+  FLEXI_TRY(auto address, TableAddress::of_database(from, tls));
+  return std::unique_ptr<core::Source>(std::make_unique<ChangeSource>(std::move(address), options, database,
+                                                                      default_slot(from.reader, database, options.changes), from.peek));
+}
+
+}  // namespace flexi::connectors::postgres

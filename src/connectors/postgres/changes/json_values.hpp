@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// PostgreSQL's text output as JSON. It expects DateStyle ISO and the time zone UTC.
+
+#include "connectors/postgres/changes/pgoutput.hpp"
+
+namespace flexi::connectors::postgres {
+
+struct ValueType {
+  enum class Kind { text, boolean, number, json, timestamp };
+  Kind kind = Kind::text;
+  bool is_array = false;  ///< of that kind
+
+  /// @param oid of a type that is no domain or array
+  static Kind kind_of(std::uint32_t oid);
+};
+
+/// What JSON cannot express without loss, such as NaN or an array with bounds, stays a string.
+void append_json_value(std::string& out, std::string_view text, ValueType type);
+
+/// Splits a line of COPY's text format. The cells view the line or `buffer`.
+void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer);
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The messages of a logical replication stream, with the plug-in pgoutput in protocol version 1.
+// Source: PostgreSQL manual, "Streaming Replication Protocol" and "Logical Replication Message Formats"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/request.hpp"
+
+namespace flexi::connectors::postgres {
+
+using Lsn = std::uint64_t;
+
+/// "16/B374D848"
+std::string lsn_text(Lsn lsn);
+/// 0 if it is none.
+Lsn parse_lsn(std::string_view text);
+
+struct TupleCell {
+  enum class Kind : char { null = 'n', unchanged = 'u', text = 't' };
+  Kind kind = Kind::null;
+  std::string_view text{};
+
+  friend bool operator==(const TupleCell&, const TupleCell&) = default;
+};
+using Tuple = std::vector<TupleCell>;
+
+struct RelationColumn {
+  std::string name;
+  std::uint32_t type = 0;
+  bool is_identity = false;  ///< part of the replica identity
+
+  friend bool operator==(const RelationColumn&, const RelationColumn&) = default;
+};
+
+/// Only the members that its kind has are set. The cells view the input.
+struct StreamMessage {
+  enum class Kind : char { other = 0, keepalive = 'k', begin = 'B', commit = 'C', relation = 'R', insert = 'I', update = 'U', remove = 'D', truncate = 'T' };
+
+  Kind kind = Kind::other;
+  Lsn lsn = 0;  ///< keepalive: how far the server has read; begin: of the commit record; commit: its end
+  bool wants_reply = false;
+  core::Timestamp committed_at{};
+  std::uint32_t transaction = 0, relation = 0;
+  std::vector<std::uint32_t> truncated{};
+  bool has_full_identity = false;
+  std::vector<RelationColumn> columns{};
+  Tuple before{}, after{};
+  bool is_before_whole = false;  ///< otherwise it is empty, or has values only for the replica identity
+
+  /// @return false: it is malformed
+  bool parse(std::string_view bytes);
+};
+
+/// Tells the server that it may discard the WAL before `confirmed`.
+std::string status_update(Lsn confirmed, bool wants_reply);
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/changes/slots.hpp"
+
+#include "connectors/postgres/changes/catalog.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+Result<Catalog> open_for_slots(drivers::Endpoint endpoint) {
+  if (!endpoint.scheme.starts_with("postgres")) return endpoint.wrong("write postgres://user:password@host/database");
+  std::erase_if(endpoint.options, [](auto& option) { return !option.first.starts_with("ssl") && option.first != "channel_binding"; });
+  TableAddress::Tls tls;
+  FLEXI_TRY(endpoint.read_options([&tls](runtime::OptionVisitor& v) { tls.describe(v); }));
+  FLEXI_TRY(const auto address, TableAddress::of_database(endpoint, tls));
+  return Catalog::open(address, {});
+}
+
+}  // namespace
+
+Result<std::vector<SlotRow>> list_slots(drivers::Endpoint endpoint) {
+  FLEXI_TRY(auto catalog, open_for_slots(std::move(endpoint)));
+  FLEXI_TRY(const auto names, catalog.ask("SELECT slot_name::text FROM pg_replication_slots WHERE database = current_database() ORDER BY 1"));
+  std::vector<SlotRow> slots;
+  for (int row = 0; row < names.size(); ++row) {
+    const std::string name(names.text(row, 0));
+    FLEXI_TRY(const auto slot, catalog.slot(name));
+    if (slot) slots.push_back({name, slot->is_lost ? "lost" : slot->reader_pid != 0 ? "active" : "inactive", static_cast<std::int64_t>(slot->retained_bytes)});
+  }
+  return slots;
+}
+
+Result<void> drop_slot(drivers::Endpoint endpoint, const std::string& name) {
+  FLEXI_TRY(auto catalog, open_for_slots(std::move(endpoint)));
+  FLEXI_TRY(const auto slot, catalog.slot(name));
+  if (!slot || !slot->is_ours) return core::not_found("this database has no pgoutput slot " + name + ": `flexiconnect slots list` shows its slots");
+  if (slot->reader_pid != 0) return core::unavailable("the slot " + name + " is being read: stop or remove its source first");
+  FLEXI_TRY(catalog.ask("SELECT pg_drop_replication_slot($1::name)", {pg::text(name)}));
+  auto dropped = catalog.ask("DROP PUBLICATION IF EXISTS " + pg::quoted_name(name));
+  if (!dropped) return core::unavailable("the slot is dropped, but not its publication: " + dropped.error().message);
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::postgres

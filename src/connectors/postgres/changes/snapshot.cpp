@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include "connectors/postgres/changes/capture.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+/// Sorting a large table can take this long before its first row.
+constexpr std::chrono::minutes kSnapshotSilence{30};
+
+std::string joined(const auto& items, auto text_of) {
+  std::string list;
+  for (const auto& item : items) list.append(list.empty() ? "" : ", ").append(text_of(item));
+  return list;
+}
+
+class TableSnapshot {
+ public:
+  TableSnapshot(Capture& capture, const CapturedTable& table, Lsn lsn)
+      : capture_(capture), position_(capture.position), table_(table), writer_(capture.intake, position_),
+        event_{.lsn = lsn, .time = std::chrono::system_clock::now()}, key_list_(joined(table.key, pg::quoted_name)) {}
+
+  Result<void> read() {
+    FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key));
+    if (const auto name = std::to_string(table_.oid) + " " + key_list_; std::exchange(position_.partial_snapshot, name) != name) position_.last_key.clear();
+    capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of " : "resuming the snapshot of ") + table_.quoted());
+    if (position_.tables.erase(table_.quoted()) > 0) add_truncate();
+    event_.after = &row_;
+    auto copied = capture_.catalog.connection().copy_out(
+        query(), [this](std::string_view line) { add_row(line); }, kSnapshotSilence);
+    if (capture_.intake.stopping()) return core::ok();
+    if (!copied) return with_server_words(std::move(copied).error());
+    position_.tables[table_.quoted()] = table_.oid;
+    position_.partial_snapshot.clear(), position_.last_key.clear();
+    capture_.intake.push(position_.str());
+    return core::ok();
+  }
+
+ private:
+  /// Destinations still have the rows of an earlier table with this name.
+  void add_truncate() {
+    writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
+    capture_.intake.push(position_.str());
+  }
+
+  std::string query() const {
+    auto sql = "COPY (SELECT " + joined(table_.columns, [](auto& column) { return pg::quoted_name(column.name); }) + " FROM " + table_.only();
+    sql += " WHERE " + (table_.row_filter.empty() ? "true" : "(" + table_.row_filter + ")");
+    if (!position_.last_key.empty()) sql += " AND (" + key_list_ + ") > (" + joined(position_.last_key, quoted_literal) + ")";
+    return sql + (layout_.has_key ? " ORDER BY " + key_list_ : "") + ") TO STDOUT";
+  }
+
+  void add_row(std::string_view line) {
+    if (capture_.intake.stopping()) return;
+    split_copy_line(line, row_, buffer_);
+    if (writer_.add(layout_, event_)) return;
+    position_.last_key.clear();
+    for (const auto& name : layout_.has_key ? table_.key : std::vector<std::string>())
+      position_.last_key
+          .emplace_back(row_[static_cast<std::size_t>(std::ranges::find(table_.columns, name, &RelationColumn::name) - table_.columns.begin())].text);
+    capture_.intake.push(position_.str());
+  }
+
+  Capture& capture_;
+  ChangePosition& position_;
+  const CapturedTable& table_;
+  EventWriter writer_;
+  RowEvent event_;
+  const std::string key_list_;
+  RowLayout layout_;
+  Tuple row_;
+  std::string buffer_;
+};
+
+}  // namespace
+
+Result<void> read_snapshots(Capture& capture, const std::string& exported, Lsn lsn) {
+  FLEXI_TRY(capture.catalog.ask("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
+  if (!exported.empty()) {
+    FLEXI_TRY(capture.catalog.ask("SET TRANSACTION SNAPSHOT " + quoted_literal(exported)));
+  }
+  for (const auto& table : capture.tables) {
+    if (capture.has_snapshot_of(table)) continue;
+    FLEXI_TRY(TableSnapshot(capture, table, lsn).read());
+    if (capture.intake.stopping()) return core::ok();
+  }
+  FLEXI_TRY(capture.catalog.ask("COMMIT"));
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::postgres

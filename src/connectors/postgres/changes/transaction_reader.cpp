@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/changes/transaction_reader.hpp"
+
+#include <algorithm>
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::seconds kFetchTimeout{30};
+
+bool is_unchanged(const TupleCell& cell) { return cell.kind == TupleCell::Kind::unchanged; }
+
+bool has_other_key(const RowLayout& layout, const Tuple& before, const Tuple& after) {
+  for (std::size_t i = 0; i < before.size(); ++i)
+    if (layout.fields[i].is_key && before[i] != after[i]) return true;
+  return false;
+}
+
+}  // namespace
+
+Result<void> TransactionReader::read(StreamMessage& message) {
+  using Kind = StreamMessage::Kind;
+  auto& position = capture_.position;
+  switch (message.kind) {
+    case Kind::begin: transaction_ = {.lsn = message.lsn, .transaction = message.transaction, .time = message.committed_at}; break;
+    case Kind::commit:
+      position.lsn = std::max(position.lsn, message.lsn);
+      if (transaction_.lsn >= position.commit_lsn) position.commit_lsn = position.ordinal = 0;
+      transaction_ = {};
+      break;
+    case Kind::relation: return describe(message);
+    case Kind::insert:
+    case Kind::update:
+    case Kind::remove: return read_row(message);
+    case Kind::truncate:
+      for (const auto oid : message.truncated) {
+        const auto relation = relations_.find(oid);
+        FLEXI_TRY(add(relation == relations_.end() ? nullptr : &relation->second.layout, {.op = 't'}));
+      }
+      break;
+    case Kind::keepalive:
+    case Kind::other: break;
+  }
+  return core::ok();
+}
+
+Result<void> TransactionReader::describe(const StreamMessage& message) {
+  const auto table = std::ranges::find(capture_.tables, message.relation, &CapturedTable::oid);
+  if (table == capture_.tables.end()) return core::ok();
+  std::vector<std::string> key;
+  for (const auto& column : message.columns)
+    if (column.is_identity) key.push_back(column.name);
+  if (message.has_full_identity) {
+    FLEXI_TRY(key, capture_.catalog.key_of(table->oid));
+  }
+  FLEXI_TRY(auto layout, RowLayout::of(capture_.catalog, capture_.database, *table, message.columns, key));
+  const auto name_and_type = [](const RelationColumn& column) { return std::tie(column.name, column.type); };
+  if (!std::ranges::equal(table->columns, message.columns, {}, name_and_type, name_and_type))
+    capture_.intake.report_notice("warning: the columns of " + table->quoted() + " have changed; ALTER TABLE sends no events for the rows that it has");
+  table->columns = message.columns;
+  relations_.insert_or_assign(message.relation, Relation{&*table, std::move(layout)});
+  return core::ok();
+}
+
+Result<void> TransactionReader::read_row(StreamMessage& message) {
+  const auto found = relations_.find(message.relation);
+  if (found == relations_.end()) return add(nullptr, {});
+  const auto& layout = found->second.layout;
+  auto &before = message.before, &after = message.after;
+  if ((!before.empty() && before.size() != layout.fields.size()) || (!after.empty() && after.size() != layout.fields.size()))
+    return core::unavailable("the server has sent a row that does not match its table's columns");
+  for (std::size_t i = 0; !before.empty() && i < after.size(); ++i)
+    if (is_unchanged(after[i]) && before[i].kind == TupleCell::Kind::text) after[i] = before[i];
+  if (!after.empty() && has_other_key(layout, before, after)) return read_key_change(found->second, message);
+  const char op = message.kind == StreamMessage::Kind::insert ? 'c' : message.kind == StreamMessage::Kind::update ? 'u' : 'd';
+  return add(&layout, {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
+}
+
+/// A delete and an insert, so that each key's events are complete in themselves.
+Result<void> TransactionReader::read_key_change(const Relation& relation, StreamMessage& message) {
+  FLEXI_TRY(const auto fetched, fetch_unchanged(relation, message.after));
+  FLEXI_TRY(add(&relation.layout, {.op = 'd', .before = &message.before, .is_before_whole = message.is_before_whole}));
+  return add(&relation.layout, {.op = 'c', .after = &message.after, .ordinal = transaction_.ordinal + 1});
+}
+
+/// A transaction is decoded once its commit is in the WAL, which is before other sessions see it. It holds its own lock until they do.
+Result<void> TransactionReader::wait_until_visible() {
+  for (;;) {
+    FLEXI_TRY(const auto locks, capture_.catalog.ask("SELECT FROM pg_locks WHERE transactionid = $1::xid AND granted AND mode = 'ExclusiveLock'",
+                                                     {pg::number(transaction_.transaction)}));
+    if (locks.size() == 0 || !capture_.intake.sleep(std::chrono::milliseconds(5))) return core::ok();
+  }
+}
+
+Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tuple& row) {
+  if (std::ranges::none_of(row, is_unchanged)) return pg::Rows();
+  FLEXI_TRY(wait_until_visible());
+  std::string columns, condition = "true";
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const auto& field = relation.layout.fields[i];
+    if (is_unchanged(row[i])) columns.append(columns.empty() ? "" : ", ").append(pg::quoted_name(field.column.name));
+    else if (field.is_key) condition += " AND " + pg::quoted_name(field.column.name) + " = " + quoted_literal(row[i].text);
+  }
+  auto& connection = capture_.catalog.connection();
+  auto rows = connection.run("SELECT " + columns + " FROM " + relation.table->only() + " WHERE " + condition + " LIMIT 1", kFetchTimeout);
+  if (!rows && connection.state() == "42703") {
+    capture_.intake.report_lost(1, "a row of " + relation.table->quoted() + " got a new key, and its large values could not be read after a change of columns");
+    return pg::Rows();
+  }
+  if (!rows) return with_server_words(std::move(rows).error());
+  const auto& values = rows.value();
+  for (int column = 0; auto& cell : row) {
+    if (!is_unchanged(cell) || values.size() == 0) continue;
+    cell = values.is_null(0, column) ? TupleCell() : TupleCell{TupleCell::Kind::text, values.text(0, column)};
+    ++column;
+  }
+  return rows;
+}
+
+/// Ordinals advance by two, which leaves room for the second event of a key change. They do not depend on which tables are captured.
+Result<void> TransactionReader::add(const RowLayout* layout, RowEvent event) {
+  auto& position = capture_.position;
+  if (event.ordinal == 0) event.ordinal = transaction_.ordinal += 2;
+  if (!layout || capture_.intake.stopping() || (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal)) return core::ok();
+  event.lsn = transaction_.lsn, event.transaction = transaction_.transaction, event.time = transaction_.time;
+  position.commit_lsn = event.lsn, position.ordinal = event.ordinal;
+  return writer_.add(*layout, event) ? core::ok() : push_();
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <cstdint>
+#include <cstdlib>
+
+#include "connectors/syslog/framing.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  std::string_view input(reinterpret_cast<const char*>(data), size);
+  for (const bool has_ended : {false, true})
+    while (flexi::connectors::syslog::take_frame(input, has_ended)) continue;
+  if (!input.empty()) std::abort();
+  return 0;
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/logs/log_line.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "drivers/logs/log_text.hpp"
+#include "drivers/logs/syslog_line.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::drivers::logs {
+
+using runtime::JsonMember;
+using Kind = JsonMember::Kind;
+
+namespace {
+
+using Names = std::initializer_list<std::string_view>;
+constexpr std::size_t kMaxLabelBytes = 1024;
+
+/// Offers the members with these names, in the names' order, and removes the first that is accepted.
+void extract(std::vector<JsonMember>& members, Names names, auto accept) {
+  for (const auto name : names)
+    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) return void(members.erase(found));
+}
+
+/// Numbers are those of Pino and Bunyan.
+std::string severity_of(const JsonMember& member) {
+  constexpr std::string_view kByTens[] = {"trace", "debug", "info", "warn", "error", "fatal"};
+  if (member.kind == Kind::string) return member.text.size() <= kMaxLabelBytes ? runtime::in_lower_case(member.text) : "";
+  const bool is_tens = member.kind == Kind::scalar && member.text.size() == 2 && member.text[0] >= '1' && member.text[0] <= '6' && member.text[1] == '0';
+  return is_tens ? std::string(kByTens[member.text[0] - '1']) : "";
+}
+
+bool is_logfmt_name(std::string_view name) {
+  return !name.empty() &&
+         std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '_' || c == '.' || c == '-' || c == '@' || c == '/' || c >= 0x80; });
+}
+
+/// @param text begins with the opening quote @return the bytes taken; 0: it is not closed
+std::size_t unquote(std::string_view text, std::string& value) {
+  constexpr std::string_view kLetters = "nrt\"\\", kMeanings = "\n\r\t\"\\";
+  for (std::size_t at = 1; at < text.size(); ++at) {
+    if (text[at] == '"') return at + 1;
+    const auto escape = text[at] == '\\' && at + 1 < text.size() ? kLetters.find(text[at + 1]) : kLetters.npos;
+    value += escape == kLetters.npos ? text[at] : (++at, kMeanings[escape]);
+  }
+  return 0;
+}
+
+void write_member(runtime::JsonWriter& json, const JsonMember& member) {
+  member.kind == Kind::string ? json.field(member.name, member.text) : json.key(member.name).raw(member.text);
+}
+
+}  // namespace
+
+LogLine LogLineParser::parse(std::string_view bytes, core::Timestamp now) {
+  const auto text = as_log_text(bytes, escaped_);
+  if (runtime::trimmed(text).starts_with('{') && parser_.parse(text)) return line_of(text, parser_.members());
+  if (const auto syslog = SyslogLine::parse(text, now)) {
+    syslog->append_json(json_.erase());
+    if (parser_.parse(json_)) return line_of(text, parser_.members());
+  }
+  return read_logfmt(text) ? line_of(text, pairs_) : LogLine{{"", std::string(text)}};
+}
+
+/// Every word must be a pair, and there must be two. Further lines are a stack trace.
+bool LogLineParser::read_logfmt(std::string_view text) {
+  pairs_.clear(), unescaped_.clear();
+  const auto line_end = text.find('\n');
+  for (auto rest = runtime::trimmed(text.substr(0, line_end)); !rest.empty(); rest = runtime::trimmed(rest)) {
+    const auto name = rest.substr(0, rest.find('='));
+    if (name.size() == rest.size() || !is_logfmt_name(name)) return false;
+    rest.remove_prefix(name.size() + 1);
+    const bool is_quoted = rest.starts_with('"');
+    const auto size = is_quoted ? unquote(rest, unescaped_.emplace_back()) : std::min(rest.find_first_of(" \t"), rest.size());
+    if (is_quoted && size == 0) return false;
+    pairs_.push_back({name, Kind::string, is_quoted ? unescaped_.back() : rest.substr(0, size)});
+    rest.remove_prefix(size);
+  }
+  if (pairs_.size() < 2) return false;
+  if (line_end != text.npos) pairs_.push_back({"stack", Kind::string, text.substr(line_end + 1)});
+  return true;
+}
+
+LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> members) {
+  LogLine line{{"", std::string(text)}};
+  auto& entry = line.entry;
+  std::string buffer;
+  const auto take_data = [&](const JsonMember& member) { return member.kind == Kind::string && (entry.data = as_log_text(member.text, buffer), true); };
+  const bool is_entry = std::ranges::count(members, "name", &JsonMember::name) > 0;
+  is_entry ? extract(members, {"message", "msg", "data"}, take_data) : extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data);
+  extract(members, {"service", "service.name", "app", "logger", "logger_name", "name"}, [&](const JsonMember& member) {
+    if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
+    return !entry.name.empty();
+  });
+  extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"},
+          [&](const JsonMember& member) { return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty(); });
+  extract(members, {"time", "timestamp", "ts", "@timestamp", "@t", "t", "created_at"},
+          [&](auto& member) { return bool(line.time = parse_log_time(member.text)); });
+  extract(members, {"trace_id", "traceId", "traceID", "trace.id", "TraceId", "@tr"}, [&](const JsonMember& member) {
+    return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) != core::TraceId{};
+  });
+  entry.fields = fields_of(members);
+  return line;
+}
+
+/// The members of "attributes" and "fields" move up, unless one of their names is taken.
+std::string LogLineParser::fields_of(std::span<const JsonMember> members) {
+  constexpr std::size_t kMaxComparedMembers = 256;
+  if (members.empty()) return {};
+  runtime::JsonWriter json;
+  json.begin_object();
+  bool has_lifted = members.size() > kMaxComparedMembers;
+  for (const auto& member : members) {
+    const auto is_taken = [members](const JsonMember& nested) { return std::ranges::count(members, nested.name, &JsonMember::name) > 0; };
+    const bool lifts = !has_lifted && member.kind == Kind::object && (member.name == "attributes" || member.name == "fields") &&
+                       nested_parser_.parse(member.text) && std::ranges::none_of(nested_parser_.members(), is_taken);
+    has_lifted |= lifts;
+    for (const auto& each : lifts ? std::span(nested_parser_.members()) : std::span(&member, 1)) write_member(json, each);
+  }
+  return json.end_object().take();
+}
+
+}  // namespace flexi::drivers::logs

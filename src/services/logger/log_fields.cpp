@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "services/logger/log_fields.hpp"
+
+#include <array>
+
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_members.hpp"
+
+namespace flexi::services::logger {
+
+namespace {
+
+// Deeper or longer names would make the result grow faster than the input. Such an object becomes a string.
+constexpr std::size_t kMaxFieldDepth = 6, kMaxPrefixBytes = 128;
+
+using FieldParsers = std::array<runtime::JsonMembers, kMaxFieldDepth>;
+
+/// @return false: it is not an object, and nothing was written
+bool write_flattened(runtime::JsonWriter& json, std::string_view object, const std::string& prefix, std::span<runtime::JsonMembers> parsers) {
+  using Kind = runtime::JsonMember::Kind;
+  if (parsers.empty() || prefix.size() > kMaxPrefixBytes || !parsers.front().parse(object)) return false;
+  for (const auto& [name, kind, text] : parsers.front().members()) {
+    const auto path = prefix + std::string(name);
+    if (kind == Kind::object && write_flattened(json, text, path + ".", parsers.subspan(1))) continue;
+    const bool stays_json = kind != Kind::string && text.find_first_of("{\n\r") == text.npos;
+    stays_json ? json.key(path).raw(text) : json.field(path, text);
+  }
+  return true;
+}
+
+}  // namespace
+
+std::string flatten_fields(std::string_view text) {
+  constexpr std::size_t kLargeBytes = 64 << 10;  // a parser keeps its buffers
+  if (text.empty()) return {};
+  thread_local FieldParsers kept;
+  std::optional<FieldParsers> temporary;
+  runtime::JsonWriter json;
+  if (!write_flattened(json.begin_object(), text, "", text.size() < kLargeBytes ? kept : temporary.emplace())) json.field("value", text);
+  auto flat = json.end_object().take();
+  return flat == "{}" ? std::string() : flat;
+}
+
+core::Result<std::vector<core::FieldFilter>> parse_field_filters(std::string_view list) {
+  std::vector<core::FieldFilter> filters;
+  for (const auto& item : runtime::parse_list(list)) {
+    const auto equals = item.find('=');
+    if (equals == 0 || equals == item.npos) return core::invalid_argument("field must be NAME=VALUE, as in field=user=ada; separate several with commas");
+    const auto name = item.substr(0, equals), value = item.substr(equals + 1);
+    std::vector members{runtime::JsonWriter().field(name, value).take()};
+    if (runtime::is_json_number(value) || value == "true" || value == "false" || value == "null")
+      members.push_back(runtime::JsonWriter().key(name).raw(value).take());
+    auto& spellings = filters.emplace_back().spellings;
+    for (const auto& member : members) spellings.insert(spellings.end(), {"{" + member + ",", "{" + member + "}", "," + member + ",", "," + member + "}"});
+  }
+  return filters;
+}
+
+}  // namespace flexi::services::logger

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A MongoDB collection as a source of change events, and as a destination of documents and changes."""
+
+import datetime
+import decimal
+import re
+import uuid
+
+import bson
+import pytest
+from bson.raw_bson import RawBSONDocument
+from change_support import brief, drain, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
+from copying import copying, run_copy
+from waiting import eventually
+
+
+def raw(mongo, name):
+    options = bson.CodecOptions(document_class=RawBSONDocument)
+    return [document.raw for document in mongo.database.get_collection(name, options).find().sort("_id")]
+
+
+def needs_version(mongo, major):
+    if mongo.client.server_info()["versionArray"][0] < major:
+        pytest.skip(f"it needs MongoDB {major}")
+
+
+def test_a_snapshot_is_followed_by_every_change(mongo, tmp_path):
+    orders, url = mongo.database["orders"], mongo.url("orders")
+    orders.insert_many([{"_id": "b"}, {"_id": 1, "n": 1}, {"_id": {"x": 1}}])
+    assert [event["key"] for event in drain(tmp_path, url, "--limit", 1)] == [{"_id": 1}]
+    assert brief(drain(tmp_path, url)) == [("r", None, {"_id": "b"}), ("r", None, {"_id": {"x": 1}})]
+    orders.insert_one({"_id": 2})
+    orders.replace_one({"_id": 2}, {"n": 2})
+    orders.delete_one({"_id": "b"})
+    orders.drop()
+    orders.insert_one({"_id": 3})
+    assert brief(drain(tmp_path, url)) == [
+        ("c", None, {"_id": 2}),
+        ("u", None, {"_id": 2, "n": 2}),
+        ("d", {"_id": "b"}, None),
+        ("t", None, None),
+        ("c", None, {"_id": 3}),
+    ]
+    mongo.database["replacement"].insert_one({"_id": 4})
+    mongo.database["replacement"].rename("orders", dropTarget=True)
+    assert brief(drain(tmp_path, url))[-2:] == [("t", None, None), ("r", None, {"_id": 4})]
+    assert drain(tmp_path, url) == []
+
+
+def test_an_update_says_when_its_document_was_looked_up(mongo, tmp_path):
+    counters, url = mongo.database["counters"], mongo.url("counters")
+    counters.insert_many([{"_id": 1, "n": 0}, {"_id": 2, "n": 0}])
+    drain(tmp_path, url)
+    for key in (1, 1, 2):
+        counters.update_one({"_id": key}, {"$inc": {"n": 1}})
+    counters.delete_one({"_id": 2})
+    events = drain(tmp_path, url)[:3]
+    assert [event["after"] for event in events] == [{"_id": 1, "n": 2}, {"_id": 1, "n": 2}, None]
+    assert [(event["updateDescription"]["updatedFields"], event["source"]["lookup"]) for event in events] == [({"n": n}, True) for n in (1, 2, 1)]
+    needs_version(mongo, 7)
+    mongo.database.command("collMod", "counters", changeStreamPreAndPostImages={"enabled": True})
+    for _ in range(2):
+        counters.update_one({"_id": 1}, {"$inc": {"n": 1}})
+    assert brief(drain(tmp_path, url)) == [("u", {"_id": 1, "n": n}, {"_id": 1, "n": n + 1}) for n in (2, 3)]
+
+
+@pytest.mark.parametrize("images", [False, True])
+def test_an_event_may_exceed_16_megabytes(mongo, tmp_path, images):
+    name = f"large-{images}"
+    needs_version(mongo, 7 if images else 4)
+    large = mongo.database.create_collection(name, **({"changeStreamPreAndPostImages": {"enabled": True}} if images else {}))
+    large.insert_one({"_id": 1, "text": "a" * 9_000_000})
+    copy = (mongo.url(name), mongo.url(f"{name}-mirror", "apply=changes"), "--drain")
+    run_copy(tmp_path, *copy)
+    large.update_one({"_id": 1}, {"$set": {"text": "b" * 9_000_000}})
+    large.insert_one({"_id": 2})
+    run_copy(tmp_path, *copy)
+    assert raw(mongo, f"{name}-mirror") == raw(mongo, name)
+
+
+def test_a_mirror_keeps_every_type(mongo, tmp_path):
+    values = {
+        "small long": bson.Int64(5),
+        "long": 2**62,
+        "doubles": [1.0, 0.1, -0.0, 1e300, 1.2345678901234568e20, 5e-324, float("inf")],
+        "decimal": bson.Decimal128("19.90"),
+        "dates": [datetime.datetime(2026, 4, 3, 17, 30, 0, 5000), datetime.datetime(1950, 1, 1)],
+        "binary": [b"\0\xff", bson.Binary(uuid.uuid4().bytes, 4)],
+        "text": 'a\0"ü😀',
+        "regex": re.compile("a b", re.I),
+        "others": [bson.Timestamp(1, 2), bson.MinKey(), bson.Code("f ( )"), None, True, {}, []],
+        "like wrappers": {"a": {"type": 1, "regex": "x"}},
+    }
+    mongo.database["types"].insert_one(values)
+    run_copy(tmp_path, mongo.url("types"), mongo.url("types-mirror", "apply=changes"), "--drain")
+    assert raw(mongo, "types-mirror") == raw(mongo, "types")
+
+
+def test_the_position_of_a_quiet_collection_advances(mongo, tmp_path):
+    def position():
+        drain(tmp_path, mongo.url("quiet"))
+        return next(tmp_path.glob("**/copy.json")).read_text().split("resume_token")[1].split("}")[0]
+
+    mongo.create("quiet")
+    before = position()
+    mongo.database["busy"].insert_one({})
+    assert position() != before
+
+
+def test_documents_are_stored_once_with_their_digits(mongo, tmp_path):
+    file, people = tmp_path / "in.jsonl", mongo.database["people"]
+    first = '{"name":"Ada","_id":{"$oid":"5f1d7f3e9b1e8a3c4d5e6f70"},"n":[1,19.9,12345678901234567890.12,{"$regex":"a"}]}\n'
+    file.write_text(first + '{"name":"Grace"}\n[1]\n' + first + first.replace("Ada", "Other") + '{"bad":{"$oid":"x"}}\n{"name":"Last"}\n')
+    said = run_copy(tmp_path, file, mongo.url("people"), status=1).said
+    assert "3 failed" in said and "?payload=" in said and "?upsert=yes" in said
+    run_copy(tmp_path, file, mongo.url("people"), "--restart", status=1)
+    assert [document["name"] for document in people.find().sort("$natural")] == ["Ada", "Grace", "Last"]
+    assert people.find_one({"name": "Ada"})["n"] == [1, 19.9, bson.Decimal128("12345678901234567890.12"), {"$regex": "a"}]
+    file.write_text('{"sku":"a","price":1.10}\n{"sku":"a","price":2.50}\n{"sku":{"$ne":1}}\n')
+    run_copy(tmp_path, file, mongo.url("prices", "key=sku&upsert=yes&fractions=decimal"), status=1)
+    assert list(mongo.database["prices"].find()) == [{"_id": "a", "sku": "a", "price": bson.Decimal128("2.50")}]
+
+
+def test_documents_become_rows(mongo, shop, tmp_path):
+    shop.sql("CREATE TABLE items (id text PRIMARY KEY, at timestamptz, price numeric, n bigint, data bytea, tags text[], whole jsonb)")
+    items, born = mongo.database["items"], datetime.datetime(1950, 1, 1, 0, 0, 0, 5000, datetime.UTC)
+    key = items.insert_one({"at": born, "price": bson.Decimal128("19.90"), "n": bson.Int64(5), "data": b"\xff", "tags": ["a"], "extra": 1}).inserted_id
+    copy = (mongo.url("items"), shop.url("?apply=changes&document=whole"), "--drain")
+    run_copy(tmp_path, *copy)
+    assert shop.sql("SELECT id, at, price, n, data::text, tags, whole -> 'extra' FROM items") == [
+        (str(key), born, decimal.Decimal("19.90"), 5, "\\xff", ["a"], 1)
+    ]
+    items.update_one({}, {"$unset": {"price": 1}})
+    run_copy(tmp_path, *copy)
+    assert shop.sql("SELECT price, n FROM items") == [(None, 5)]
+
+
+def test_a_changed_key_does_not_double_the_documents(mongo, shop, tmp_path):
+    shop.sql("CREATE TABLE keyed (id int PRIMARY KEY, region int NOT NULL); INSERT INTO keyed VALUES (1, 1)")
+    with copying(tmp_path, shop.url("?changes=keyed"), mongo.url("", "apply=changes")) as copy:
+        eventually(lambda: list(mongo.database["keyed"].find()) == [{"_id": 1, "id": 1, "region": 1}], "the row has come")
+        shop.sql("ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (id, region); UPDATE keyed SET id = id")
+        eventually(lambda: "has changed from (id) to (id,region)" in copy.said(), "it says why it waits")
+    assert mongo.database["keyed"].count_documents({}) == 1
+
+
+def test_a_wrong_address_or_login_is_explained(mongo, tmp_path):
+    assert "names no collection" in run_copy(tmp_path, mongo.url(""), "-", status=1).said
+    assert "did you mean follow" in run_copy(tmp_path, mongo.url("a", "folow=no"), "-", status=1).said
+    assert "no such collection" in run_copy(tmp_path, mongo.url("nothing", "follow=no"), "-", "--drain", status=1).said
+    with copying(tmp_path, mongo.url("a").partition("?")[0], "-") as copy:
+        eventually(lambda: "authSource=admin" in copy.said(), "it names the option")
+        assert ":password@" not in copy.said()
