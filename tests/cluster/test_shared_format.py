@@ -33,7 +33,9 @@ class TestRecord:
 
 
 def test_a_restored_shared_journal_is_resumed(cluster, make_webhook, tmp_path):
-    subprocess.run(["psql", "-qv", "ON_ERROR_STOP=1", database_url(cluster.server.port, cluster.database)], input=lzma.decompress(SAMPLE.read_bytes()), check=True)
+    subprocess.run(
+        ["psql", "-qv", "ON_ERROR_STOP=1", database_url(cluster.server.port, cluster.database)], input=lzma.decompress(SAMPLE.read_bytes()), check=True
+    )
     append(tmp_path / "in", numbered(0, 3))
     (tmp_path / "later").mkdir()
     webhook = make_webhook()

@@ -24,7 +24,7 @@ class Mongodb(System):
             self.server = mongodb.Server().begin()
             weakref.finalize(self, self.server.__exit__, None, None, None)
             self.client = self.server.client(w="majority", journal=True, serverSelectionTimeoutMS=30_000, heartbeatFrequencyMS=500)
-            self.database = self.client["shop"]
+            self.database, self.created_at = self.client["shop"], {}
         eventually(lambda: self.client.admin.command("isMaster")["ismaster"], "the server is the primary")
 
     def kill(self):
@@ -45,6 +45,7 @@ class Mongodb(System):
     def create(self, name):
         if name not in self.database.list_collection_names():
             self.database.create_collection(name)
+            self.created_at[name] = self.client.admin.command("ping")["operationTime"]
 
     def recreate(self, name):
         self.database.drop_collection(name)
@@ -55,4 +56,6 @@ class Mongodb(System):
             self.database[name].insert_many({"payload": payload_of(message)} for message in messages)
 
     def read(self, name):
-        return [message_of(document["payload"]) for document in self.database[name].find().sort("$natural")]
+        """From the oplog, because recovery after a crash changes a collection's natural order."""
+        with self.database[name].watch(start_at_operation_time=self.created_at[name], max_await_time_ms=1, batch_size=10_000) as inserts:
+            return [message_of(next(inserts)["fullDocument"]["payload"]) for _ in range(self.database[name].count_documents({}))]

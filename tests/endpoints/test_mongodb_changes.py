@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """A MongoDB collection as a source of change events, and as a destination of documents and changes."""
 
+import contextlib
 import datetime
 import decimal
+import json
 import re
+import sqlite3
 import uuid
 
 import bson
@@ -99,7 +102,9 @@ def test_a_mirror_keeps_every_type(mongo, tmp_path):
 def test_the_position_of_a_quiet_collection_advances(mongo, tmp_path):
     def position():
         drain(tmp_path, mongo.url("quiet"))
-        return next(tmp_path.glob("**/copy.json")).read_text().split("resume_token")[1].split("}")[0]
+        [file] = tmp_path.glob("**/flexiconnect.db")
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            return json.loads(database.execute("SELECT checkpoint FROM journal_sources").fetchone()[0])["resume_token"]
 
     mongo.create("quiet")
     before = position()

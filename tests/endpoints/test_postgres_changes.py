@@ -221,10 +221,10 @@ def test_a_lost_slot_stops_the_source_until_it_is_restarted(shop, tmp_path):
 def test_the_slot_of_quiet_tables_advances(shop, other, tmp_path):
     shop.sql(ORDERS)
     with copying(tmp_path, shop.url("?changes=orders"), "file:out"):
-        eventually(lambda: shop.sql("SELECT FROM pg_replication_slots WHERE active AND database = current_database()"), "the slot is read")
+        eventually(lambda: shop.sql("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()"), "the slot is read")
         other.sql("CREATE TABLE busy AS SELECT generate_series(1, 10000)")
         [(end,)] = other.sql("SELECT pg_current_wal_lsn()::text")
-        eventually(lambda: shop.sql("SELECT FROM pg_replication_slots WHERE database = current_database() AND confirmed_flush_lsn >= %s", end), "it advances")
+        eventually(lambda: shop.sql("SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND confirmed_flush_lsn >= %s", end), "it advances")
 
 
 def test_back_pressure_keeps_the_connection_and_raises_an_alert(shop, serve, make_webhook, tmp_path):

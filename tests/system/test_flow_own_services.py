@@ -35,6 +35,11 @@ JAVA = "12:00:01 failed\njava.lang.IllegalStateException: no\n\tat a.B.c(B.java:
 PYTHON = '12:00:02 failed\nTraceback (most recent call last):\n  File "a.py", line 1\n\nValueError: no'
 
 
+def count(server, **query):
+    """-1 while the store is not reached yet."""
+    return server.http.get("/logs/count", params=query).json().get("data", {}).get("count", -1)
+
+
 @pytest.fixture(params=["embedded", "mongodb"])
 def store(request):
     return request.getfixturevalue("log_database").settings if request.param == "mongodb" else {}
@@ -43,7 +48,7 @@ def store(request):
 def test_lines_become_entries_that_can_be_filtered_by_field(serve, store, tmp_path):
     (tmp_path / "in").write_bytes("\r\n".join(LINES).encode() + b"\r\ncaf\xe9 a\0b\r\n")
     server = serve(action(sources=["file:in?format=lines"], to=["log:"]), **store)
-    until(lambda: server.get("/logs/count")["count"] == len(LINES) + 1, "all are stored")
+    until(lambda: count(server) == len(LINES) + 1, "all are stored")
     entries = {entry["data"]: entry for entry in server.get("/logs")}
     for wanted in [*LINES.values(), {"data": "caf\\xe9 a\\x00b"}]:
         assert {key: entries[wanted["data"]].get(key) for key in ("fields", "severity", *wanted)} == {"fields": None, "severity": None} | wanted
@@ -72,9 +77,9 @@ def test_each_line_is_stored_once_and_in_order_despite_kills(serve, store, tmp_p
     server = serve(action(sources=["file:in?follow=yes"], to=["log:?name=counted&parse=no"]), **store)
     for end in (1500, 3000):
         append(tmp_path / "in", numbered(end - 1500, end))
-        until(lambda end=end: server.get("/logs/count")["count"] > end - 1500, "it has begun")
+        until(lambda end=end: count(server) > end - 1500, "it has begun")
         server.crash_and_restart()
-    until(lambda: server.get("/flows")[0]["destinations"][0]["pending"] == 0 and server.get("/logs/count", name="counted")["count"] == 3000, "all are stored")
+    until(lambda: server.get("/flows")[0]["destinations"][0]["pending"] == 0 and count(server, name="counted") == 3000, "all are stored")
     assert [entry["data"] for entry in server.get("/logs", limit=500)] == numbered(2500, 3000)[::-1]
     server.expect_ledger(in_flight=0, dead_lettered=0)
 
@@ -105,7 +110,7 @@ def test_a_new_row_sends_a_mail(serve, pg_database, request, tmp_path, buffer):
     to = ["mail:?to={email}&subject=Welcome, {name}&template=welcome", "mail:?to=sales@example.com&subject=Customer {id}", "log:"]
     queue = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if buffer == "rabbitmq" else {}
     server = serve(action(sources=[table], to=to), FLEXI_MAIL_TEMPLATES_DIR=tmp_path / "templates", **queue)
-    until(lambda: len(server.get("/mails")) == 5 and server.get("/logs/count")["count"] == 3, "the mails are sent")
+    until(lambda: len(server.get("/mails")) == 5 and count(server, name="orders") == 3, "the mails are sent")
     assert "one plain address" in server.expect_dead_letters(1)[0]["reason"]
     mails = {mail["subject"]: server.get(f"/mails/{mail['id']}") for mail in server.get("/mails")}
     assert mails.keys() == {"Welcome, <b>Ada</b> {email}  Bcc: x@example.com", "Welcome, Grace", "Customer 1", "Customer 2", "Customer 3"}

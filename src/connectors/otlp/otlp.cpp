@@ -43,7 +43,7 @@ class OtlpSource final : public core::Source {
   Result<void> run(core::Intake& intake) override {
     Exchanges exchanges(options_, intake);
     SourceServer server(address_, [&intake](std::string_view text) { intake.report_notice(text); });
-    FLEXI_TRY(server.listen([&exchanges](SourceServer::Connection& connection) { return serve_connection(exchanges, connection); }, "h2"));
+    FLEXI_TRY(server.listen([&exchanges](SourceServer::Connection& connection) { return serve_connection(exchanges, connection); }, "h2,http/1.1"));
     intake.report_connected();
     while (!intake.stopping())
       if (const bool is_waiting = exchanges.await_commits(); !server.run(is_waiting ? 0ms : 200ms) && !is_waiting) intake.report_caught_up();

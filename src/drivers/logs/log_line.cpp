@@ -89,12 +89,16 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
   auto& entry = line.entry;
   std::string buffer;
   const auto take_data = [&](const JsonMember& member) { return member.kind == Kind::string && (entry.data = as_log_text(member.text, buffer), true); };
-  const bool is_entry = std::ranges::count(members, "name", &JsonMember::name) > 0;
-  is_entry ? extract(members, {"message", "msg", "data"}, take_data) : extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data);
-  extract(members, {"service", "service.name", "app", "logger", "logger_name", "name"}, [&](const JsonMember& member) {
+  const auto take_name = [&](const JsonMember& member) {
     if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
     return !entry.name.empty();
-  });
+  };
+  const auto count = members.size();
+  extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data);
+  if (members.size() == count && std::ranges::count(members, "name", &JsonMember::name) > 0) extract(members, {"data"}, take_data);
+  const bool has_message = members.size() < count;
+  extract(members, {"service", "service.name", "app", "logger", "logger_name"}, take_name);
+  if (entry.name.empty() && has_message) extract(members, {"name"}, take_name);  // otherwise it is more likely a customer's
   extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"},
           [&](const JsonMember& member) { return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty(); });
   extract(members, {"time", "timestamp", "ts", "@timestamp", "@t", "t", "created_at"},

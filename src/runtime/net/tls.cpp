@@ -85,7 +85,11 @@ int take_protocol(SSL*, const unsigned char** out, unsigned char* size, const un
 
 int no_password(char*, int, int, void*) { return 0; }  // OpenSSL would ask the terminal
 
-std::string on_the_wire(const std::string& protocol) { return protocol.empty() ? "" : static_cast<char>(protocol.size()) + protocol; }
+/// @param protocol "h2", or several with commas between
+std::string on_the_wire(const std::string& protocol) {
+  const auto first = protocol.substr(0, protocol.find(','));
+  return protocol.empty() ? "" : static_cast<char>(first.size()) + first + on_the_wire(protocol.substr(std::min(first.size() + 1, protocol.size())));
+}
 
 }  // namespace
 

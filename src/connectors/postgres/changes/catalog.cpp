@@ -20,8 +20,9 @@ SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistenc
           AND CASE l.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END))
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
 
-constexpr const char* kSelectPublishedColumns = "SELECT attname::text, atttypid::bigint FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
-                                                "attisdropped AND attgenerated = '' ORDER BY attnum";
+constexpr const char* kSelectPublishedColumns =
+    "SELECT attname::text, atttypid::bigint FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
+    "attisdropped AND attgenerated = '' ORDER BY attnum";
 
 constexpr const char* kSelectKey = R"(
 SELECT attname::text FROM pg_class c JOIN pg_index ON indrelid = c.oid, unnest(indkey) WITH ORDINALITY AS k(number, place), pg_attribute
