@@ -2,8 +2,6 @@
 find_package(simdjson CONFIG REQUIRED)
 # Below those whose calls are JSON-RPC.
 flexi_library(flexi_json_rpc SOURCES json_rpc.cpp running_calls.cpp LINKS flexi_admission PRIVATE_LINKS flexi_json_codec)
-# Below those that speak HTTP to begin with.
-flexi_library(flexi_beast SOURCES beast.cpp)
 # Below those whose connections carry many calls at once.
 flexi_library(flexi_peer_client SOURCES peer_client.cpp peer_connection.cpp LINKS flexi_core flexi_runtime flexi_net)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)

@@ -64,6 +64,26 @@ def test_a_cron_time_fires_once_although_its_owner_dies_just_before(cluster, tmp
     assert len(lines(out)) == len(set(lines(out)))
 
 
+def test_a_frozen_owner_does_not_keep_a_replication_slot(own_cluster):
+    for setting in ("wal_level = logical", "wal_sender_timeout = 0", "default_transaction_isolation = serializable"):
+        own_cluster.sql(f"ALTER SYSTEM SET {setting}")
+    own_cluster.server.stop()
+    own_cluster.server.start()
+    own_cluster.sql("CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE mirror (LIKE t INCLUDING ALL); INSERT INTO t VALUES (0)")
+    source = {"name": "changes", "url": database_url(own_cluster.server.port, "postgres?changes=t")}
+    nodes = own_cluster.start(action(sources=[source], to=[own_cluster.table("mirror?apply=changes")]), count=2)
+
+    def change():
+        own_cluster.sql("INSERT INTO t SELECT max(n) + 1 FROM t")
+        eventually(lambda: sorted(own_cluster.sql("TABLE mirror")) == sorted(own_cluster.sql("TABLE t")), "the change has arrived")
+
+    change()
+    change()
+    own_cluster.freeze(own_cluster.owner("orders@changes"), change)
+    change()
+    assert not any("PostgreSQL 40001" in file.read_text() for node in nodes for file in node.log_files)
+
+
 def test_the_database_fails_over(own_cluster, tmp_path):
     primary, out = own_cluster.server, tmp_path / "out"
     with postgresql.Server(standby_of=primary) as standby:

@@ -98,7 +98,7 @@ def test_malformed_syslog_is_kept_as_text(tmp_path):
     malformed = ["12 apples", "<999>too high", "<13>1 yesterday host app - - - text", '<13>1 - - - - - [open a="b']
     with copying(tmp_path, f"syslog://127.0.0.1:{port}", "file:out"):
         with connect(port) as connection:
-            connection.sendall("\r\n".join(malformed).encode() + b"\n13 <13>two\nlines<13>caf\xe9\n" + b"x" * 300_000 + b"\n<13>no line end")
+            connection.sendall("\r\n".join(malformed).encode() + b"\n13 <13>two\nlines<13>caf\xe9\0" + b"x" * 300_000 + b"\n<13>no line end")
         got = records(tmp_path / "out", 9)
     assert got[:4] == malformed
     assert [record["message"] for record in (got[4], got[5], got[8])] == ["two\nlines", "caf\\xe9", "no line end"]

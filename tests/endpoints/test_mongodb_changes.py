@@ -99,6 +99,12 @@ def test_a_mirror_keeps_every_type(mongo, tmp_path):
     assert raw(mongo, "types-mirror") == raw(mongo, "types")
 
 
+def test_a_field_that_is_named_like_a_wrapper_is_not_changed_silently(mongo, tmp_path):
+    needs_version(mongo, 5)
+    mongo.database["literal"].insert_one({"a": {"$numberLong": "7"}})
+    assert "cannot express" in run_copy(tmp_path, mongo.url("literal"), mongo.url("literal-mirror", "apply=changes"), "--drain", status=1).said
+
+
 def test_the_position_of_a_quiet_collection_advances(mongo, tmp_path):
     def position():
         drain(tmp_path, mongo.url("quiet"))
@@ -135,9 +141,9 @@ def test_documents_become_rows(mongo, shop, tmp_path):
     assert shop.sql("SELECT id, at, price, n, data::text, tags, whole -> 'extra' FROM items") == [
         (str(key), born, decimal.Decimal("19.90"), 5, "\\xff", ["a"], 1)
     ]
-    items.update_one({}, {"$unset": {"price": 1}})
+    items.update_one({}, {"$unset": {"price": 1}, "$set": {"n": 2.0}})
     run_copy(tmp_path, *copy)
-    assert shop.sql("SELECT price, n FROM items") == [(None, 5)]
+    assert shop.sql("SELECT price, n FROM items") == [(None, 2)]
 
 
 def test_a_changed_key_does_not_double_the_documents(mongo, shop, tmp_path):

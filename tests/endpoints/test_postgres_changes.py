@@ -15,6 +15,7 @@ from program import BINARY, clean_environment
 from waiting import eventually
 
 ORDERS = "CREATE TABLE orders (id int PRIMARY KEY, note text)"
+PARTITIONED = "CREATE TABLE t (id int PRIMARY KEY, k int NOT NULL) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF t DEFAULT"
 LARGE = "(SELECT string_agg(md5(n::text), '') FROM generate_series(1, 500) n)"  # too large to stay in its row
 
 
@@ -113,6 +114,10 @@ def test_an_interrupted_snapshot_continues_and_misses_nothing(shop, other, tmp_p
         ("CREATE TABLE t (n int)", "ALTER TABLE t REPLICA IDENTITY FULL"),
         ("CREATE TABLE t (n int PRIMARY KEY DEFERRABLE)", "REPLICA IDENTITY FULL"),
         ("CREATE TABLE t (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF t DEFAULT", "ALTER TABLE part REPLICA IDENTITY FULL"),
+        (f"{PARTITIONED}; CREATE UNIQUE INDEX other ON part (k); ALTER TABLE part REPLICA IDENTITY USING INDEX other", "another replica identity"),
+        (f"{PARTITIONED}; ALTER TABLE t REPLICA IDENTITY FULL", "another replica identity"),
+        (f"{PARTITIONED}; ALTER TABLE part SET UNLOGGED", "unlogged or foreign"),
+        ("CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (n)) INHERITS (t)", "child inherits from"),
         ("CREATE UNLOGGED TABLE t (n int PRIMARY KEY)", "SET LOGGED"),
         ("CREATE VIEW t AS SELECT 1 n", "is not a table"),
         ('CREATE TABLE "T" (n int PRIMARY KEY)', "there is no table"),
@@ -125,7 +130,7 @@ def test_a_table_that_cannot_be_published_is_refused_before_anything_is_created(
 
 
 def test_check_config_prints_what_is_missing(shop, pg_database, tmp_path):
-    shop.sql(f"{ORDERS}; CREATE ROLE reader LOGIN PASSWORD 'secret'")
+    shop.sql(f"{ORDERS}; ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE ROLE reader LOGIN PASSWORD 'secret'")
 
     def check(url):
         (tmp_path / "flexiconnect.toml").write_text(action(sources=[url], to=["file:out"]))
@@ -134,7 +139,7 @@ def test_check_config_prints_what_is_missing(shop, pg_database, tmp_path):
     default = f"postgres://postgres:{postgresql.PASSWORD}@127.0.0.1:{pg_database.server.port}/postgres?changes=orders"
     assert "ALTER SYSTEM SET wal_level = logical" in check(default)[1]
     url = shop.url("?changes=orders&publication=shop", "reader:secret")
-    for _ in ("GRANT", "ALTER ROLE", "CREATE PUBLICATION"):
+    for _ in ("GRANT", "BYPASSRLS", "REPLICATION", "CREATE PUBLICATION"):
         code, said = check(url)
         assert code == 3, said
         shop.sql(said.split("This would do: ")[1].splitlines()[0].split(" (PostgreSQL")[0])
@@ -181,6 +186,25 @@ def test_a_mirror_waits_for_a_new_column_or_key(shop, other, tmp_path):
         other.sql(new_key)
         eventually(lambda: sorted(other.sql("TABLE orders")) == sorted(shop.sql("TABLE orders")), "they are equal")
         assert copy.stop() == 0, copy.said()
+
+
+def test_a_partitioned_table_is_mirrored_into_an_identity_column(shop, other, tmp_path):
+    shop.sql(f"{PARTITIONED}; INSERT INTO t VALUES (1, 10), (2, 20)")
+    other.sql("CREATE TABLE t (id int PRIMARY KEY, k int GENERATED ALWAYS AS IDENTITY)")
+    for change in ("SELECT", "DELETE FROM t WHERE id = 1; UPDATE t SET id = 3 WHERE id = 2"):
+        shop.sql(change)
+        run_copy(tmp_path, shop.url("?changes=t"), other.url("?apply=changes"), "--drain")
+    assert other.sql("TABLE t") == [(3, 20)]
+
+
+def test_row_security_on_a_mirror_makes_changes_wait(shop, other, tmp_path):
+    shop.sql(f"{ORDERS}; INSERT INTO orders VALUES (1)")
+    other.sql(f"{ORDERS}; CREATE ROLE writer LOGIN PASSWORD 'secret'; GRANT ALL ON orders TO writer; GRANT CREATE ON SCHEMA public TO writer")
+    other.sql(
+        "ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY most ON orders USING (true); CREATE POLICY stay ON orders AS RESTRICTIVE FOR DELETE USING (false)"
+    )
+    with copying(tmp_path, shop.url("?changes=orders"), other.url("?apply=changes", "writer:secret")) as copy:
+        eventually(lambda: "row-level security" in copy.said(), "it says why it waits")
 
 
 def test_a_refused_change_is_one_dead_letter(shop, other, tmp_path):

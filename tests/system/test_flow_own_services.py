@@ -29,6 +29,7 @@ LINES = {
     '{"name":"event","data":"as ever"}': {"name": "event", "data": "as ever"},
     '{"time":"soon","n":1}': {"data": '{"time":"soon","n":1}', "fields": {"time": "soon", "n": 1}},
     "2026-04-03T15:30:00Z INFO server: x=1 is wrong": {"name": "orders", "data": "2026-04-03T15:30:00Z INFO server: x=1 is wrong"},
+    "tag=a tag=b": {"data": "tag=a tag=b", "fields": {"tag": "a", "tag#2": "b"}},
     '{"broken": ': {"data": '{"broken": '},
 }
 JAVA = "12:00:01 failed\njava.lang.IllegalStateException: no\n\tat a.B.c(B.java:1)\nCaused by: x\n\t... 3 more"

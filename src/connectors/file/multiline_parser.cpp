@@ -16,7 +16,7 @@ constexpr std::size_t kMaxEntryBytes = 1 << 20;
 /// The lines of Java, Python, Go, .NET, Node.js and PHP traces that are not indented.
 bool is_part_of_trace(std::string_view line) {
   constexpr std::string_view kStarts[] = {"Caused by:", "Traceback (",  "During handling of", "The above exception",
-                                          "goroutine ", "Stack trace:", "created by "};
+                                          "goroutine ", "Stack trace:", "created by ",        "[signal "};
   if (line.front() == ' ' || line.front() == '\t' || line == "}") return true;
   if (std::ranges::any_of(kStarts, [line](auto start) { return line.starts_with(start); })) return true;
   if (line.size() > 2 && line.front() == '#' && std::isdigit(static_cast<unsigned char>(line[1]))) return true;

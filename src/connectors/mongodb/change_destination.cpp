@@ -122,6 +122,8 @@ class ChangeDestination final : public core::Destination {
     Document document, changed;
     FLEXI_TRY(const auto names, key_names(*event, operation.collection));
     FLEXI_TRY(append_id(document, converter_, names, event->key));
+    if (!operation.deletes && names != std::vector<std::string>{"_id"} && std::ranges::count(event->after, "_id", &runtime::JsonMember::name) > 0)
+      return core::invalid_argument("the row has a column _id that is not its key: rename it, for example by a shape");
     operation.entry.document("q", id_filter(document));
     if (operation.deletes) {
       operation.entry.int32("limit", 1);

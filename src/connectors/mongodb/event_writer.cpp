@@ -9,7 +9,7 @@ namespace flexi::connectors::mongodb {
 
 namespace {
 
-constexpr std::string_view kInvalidText = "a string of the document is not UTF-8, and was altered";
+constexpr std::string_view kInvalidText = "Extended JSON cannot express the document: a string is not UTF-8, or a field has a name such as $oid";
 
 }  // namespace
 

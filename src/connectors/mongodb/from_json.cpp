@@ -18,9 +18,6 @@ namespace ondemand = simdjson::ondemand;
 namespace {
 
 constexpr int kMaxNesting = 100;  ///< MongoDB's limit
-constexpr std::string_view kWrappers[] = {"$oid",    "$date",   "$numberLong", "$numberInt", "$numberDouble",      "$numberDecimal",
-                                          "$binary", "$uuid",   "$code",       "$timestamp", "$regularExpression", "$minKey",
-                                          "$maxKey", "$symbol", "$undefined",  "$dbPointer"};
 
 /// "-0.0120e5" → "12"
 std::string significant_digits(std::string_view number) {
@@ -58,7 +55,7 @@ void append_json_number(Document& to, const std::string& name, std::string_view 
 bool starts_like_wrapper(const char* object) {
   const char* name = object + 1 + std::strspn(object + 1, " \t\r\n");
   if (name[0] != '"' || name[1] != '$') return false;
-  return std::ranges::count(kWrappers, std::string_view(name + 1, std::strcspn(name + 1, "\""))) > 0;
+  return is_wrapper_name({name + 1, std::strcspn(name + 1, "\"")});
 }
 
 Result<void> append_wrapped(Document& to, const std::string& name, std::string_view wrapper) {
@@ -76,6 +73,13 @@ Result<void> append_wrapped(Document& to, const std::string& name, std::string_v
 }
 
 }  // namespace
+
+bool is_wrapper_name(std::string_view name) {
+  constexpr std::string_view kWrappers[] = {"$oid",    "$date",   "$numberLong", "$numberInt", "$numberDouble",      "$numberDecimal",
+                                            "$binary", "$uuid",   "$code",       "$timestamp", "$regularExpression", "$minKey",
+                                            "$maxKey", "$symbol", "$undefined",  "$dbPointer"};
+  return name.starts_with('$') && std::ranges::count(kWrappers, name) > 0;
+}
 
 struct JsonConverter::Impl {
   const bool decimal_fractions;

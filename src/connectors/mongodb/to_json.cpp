@@ -37,7 +37,7 @@ bool append_wrapper(std::string& out, const Element& value) {
 }
 
 bool append_elements(std::string& out, View container, bool is_array) {
-  bool is_valid = true;
+  bool is_valid = !container.first() || !is_wrapper_name(container.first().name());
   out += is_array ? '[' : '{';
   for (auto element = container.first(); element; element.next()) {
     if (!is_array) is_valid &= append_text(out, element.name()), out += ':';

@@ -102,6 +102,8 @@ ChangeConverter::Cell ChangeConverter::cell_of(const JsonMember& field, const Co
   if (field.kind == JsonMember::Kind::null) return {};
   if (field.kind == JsonMember::Kind::string && takes_json) return keep(runtime::JsonWriter().value(field.text).take());
   if (field.kind == JsonMember::Kind::object && !takes_json) return unwrap(field.text, column).value_or(field.text);
+  const bool is_integer = column.base_type == "integer" || column.base_type == "bigint" || column.base_type == "smallint";
+  if (is_integer && field.kind == JsonMember::Kind::scalar && field.text.ends_with(".0")) return field.text.substr(0, field.text.size() - 2);  // a whole double
   return field.text;
 }
 

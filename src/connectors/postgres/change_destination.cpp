@@ -99,8 +99,9 @@ class ChangeDestination final : public core::Destination {
 
   Result<std::size_t> apply_in_transaction(std::span<const core::Outgoing> records) {
     auto& connection = *home_.connection;
-    // A deferred constraint would otherwise fail at the commit, and name no change.
-    FLEXI_TRY(connection.run("BEGIN; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL TimeZone = 'UTC'", kTimeLimit));
+    // A deferred constraint would otherwise fail at the commit, and name no change. A row security policy would skip rows without an error.
+    FLEXI_TRY(connection.run("BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL TimeZone = 'UTC'; SET LOCAL row_security = off",
+                             kTimeLimit));
     FLEXI_TRY(fence_ ? fence_->check(home_) : core::ok());
     auto applied = applier_->apply(records);
     if (applied && cursor_) {

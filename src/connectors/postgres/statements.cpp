@@ -56,7 +56,7 @@ std::string insert_statement(const TableAddress& address, const Target& target, 
   std::vector updated(columns.begin(), columns.end());
   updated.insert(updated.end(), reset.begin(), reset.end());
   const auto updates = list_of(updated, [&](auto& column, auto&&) {
-    const bool stays = std::ranges::count(target.key, &column) > 0 || (&column == target.id && !has_own_ids);
+    const bool stays = std::ranges::count(target.key, &column) > 0 || column.is_generated || (&column == target.id && !has_own_ids);
     return stays ? "" : quoted_name(column.name) + " = EXCLUDED." + quoted_name(column.name);
   });
   return sql + " ON CONFLICT (" + names_of(target.key) + (updates.empty() ? ") DO NOTHING" : ") DO UPDATE SET " + updates);
@@ -64,7 +64,7 @@ std::string insert_statement(const TableAddress& address, const Target& target, 
 
 std::string update_statement(const TableAddress& address, const Target& target, Columns columns) {
   const auto updates = list_of(columns, [&](auto& column, auto&& number) {
-    return std::ranges::count(target.key, &column) > 0 ? "" : quoted_name(column.name) + " = " + converted("given.c" + number, column);
+    return std::ranges::count(target.key, &column) > 0 || column.is_generated ? "" : quoted_name(column.name) + " = " + converted("given.c" + number, column);
   });
   const auto rows = given_rows(target, columns) + " WHERE " + has_given_key(target, columns);
   return updates.empty() ? "SELECT FROM " + address.table + " AS t, " + rows : "UPDATE " + address.table + " AS t SET " + updates + " FROM " + rows;

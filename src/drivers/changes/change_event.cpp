@@ -59,7 +59,7 @@ void ChangeParser::read_source() {
 Result<void> ChangeParser::read_key(const core::Record& record) {
   const auto key = member("key");
   if (!key_parser_.parse(key.empty() ? record.key_bytes() : key) || key_parser_.members().empty())
-    return core::invalid_argument("the change has no key: give the table " + event_.table + " a primary key");
+    return core::invalid_argument("the change has no key: give the table " + event_.table + " a primary key that is not deferrable");
   event_.key = key_parser_.members();
   return core::ok();
 }

@@ -123,7 +123,7 @@ bool read_rfc5424(std::string_view text, SyslogLine& line) {
 bool take_tag(std::string_view& text, SyslogLine& line) {
   auto rest = text;
   auto tag = take_word(rest);
-  if (tag.size() < 2 || !tag.ends_with(':')) return false;
+  if (tag.size() < 2 || tag.find_first_not_of("0123456789") >= tag.size() - 1 || !tag.ends_with(':')) return false;  // Cisco begins with a counter
   tag.remove_suffix(1);
   const auto bracket = tag.ends_with(']') ? tag.find('[') : tag.npos;
   line.app = tag.substr(0, bracket);

@@ -2,6 +2,7 @@
 #include "services/logger/log_fields.hpp"
 
 #include <array>
+#include <unordered_map>
 
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_values.hpp"
@@ -17,13 +18,17 @@ constexpr std::size_t kMaxFieldDepth = 6, kMaxPrefixBytes = 128;
 
 using FieldParsers = std::array<runtime::JsonMembers, kMaxFieldDepth>;
 
+/// How often each name has been written.
+using FieldNames = std::unordered_map<std::string, int>;
+
 /// @return false: it is not an object, and nothing was written
-bool write_flattened(runtime::JsonWriter& json, std::string_view object, const std::string& prefix, std::span<runtime::JsonMembers> parsers) {
+bool write_flattened(runtime::JsonWriter& json, FieldNames& names, std::string_view object, const std::string& prefix, std::span<runtime::JsonMembers> parsers) {
   using Kind = runtime::JsonMember::Kind;
   if (parsers.empty() || prefix.size() > kMaxPrefixBytes || !parsers.front().parse(object)) return false;
   for (const auto& [name, kind, text] : parsers.front().members()) {
-    const auto path = prefix + std::string(name);
-    if (kind == Kind::object && write_flattened(json, text, path + ".", parsers.subspan(1))) continue;
+    auto path = prefix + std::string(name);
+    if (kind == Kind::object && write_flattened(json, names, text, path + ".", parsers.subspan(1))) continue;
+    if (const int count = ++names[path]; count > 1) path += "#" + std::to_string(count);  // readers of JSON would keep only one
     const bool stays_json = kind != Kind::string && text.find_first_of("{\n\r") == text.npos;
     stays_json ? json.key(path).raw(text) : json.field(path, text);
   }
@@ -38,7 +43,8 @@ std::string flatten_fields(std::string_view text) {
   thread_local FieldParsers kept;
   std::optional<FieldParsers> temporary;
   runtime::JsonWriter json;
-  if (!write_flattened(json.begin_object(), text, "", text.size() < kLargeBytes ? kept : temporary.emplace())) json.field("value", text);
+  FieldNames names;
+  if (!write_flattened(json.begin_object(), names, text, "", text.size() < kLargeBytes ? kept : temporary.emplace())) json.field("value", text);
   auto flat = json.end_object().take();
   return flat == "{}" ? std::string() : flat;
 }

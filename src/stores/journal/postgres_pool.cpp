@@ -73,6 +73,9 @@ Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
     if (opened || pg::is_refused_login(sqlstate)) break;
   }
   if (!opened) return explain(opened.error(), sqlstate);
+  // A statement that has waited for a lock must see what its holder wrote.
+  if (auto set = opened.value()->run("SET default_transaction_isolation = 'read committed'", stall_time_); !set)
+    return explain(set.error(), opened.value()->state());
   return opened;
 }
 

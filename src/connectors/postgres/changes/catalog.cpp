@@ -17,8 +17,21 @@ SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistenc
        (SELECT min(l.oid::regclass::text) FROM pg_class l
         WHERE l.oid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)) AND l.relkind = 'r' AND l.relreplident <> 'f' AND NOT EXISTS (
           SELECT FROM pg_index WHERE indrelid = l.oid AND indimmediate AND indisvalid
-          AND CASE l.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END))
+          AND CASE l.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END)),
+       row_security_active(c.oid)
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
+
+// The server publishes a partition's changes under its root's identity, but with the old values of the partition's own.
+constexpr const char* kSelectUnsuitablePartition = R"(
+WITH tree AS (
+  SELECT c.oid, relkind, relpersistence, relreplident, ARRAY(
+    SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey[0:indnkeyatts - 1])
+    WHERE indrelid = c.oid AND CASE relreplident WHEN 'd' THEN indisprimary ELSE indisreplident END) AS identity
+  FROM pg_partition_tree($1::oid) JOIN pg_class c ON c.oid = relid WHERE isleaf OR level = 0)
+SELECT leaf.oid::regclass::text, leaf.relkind = 'r' AND leaf.relpersistence = 'p' FROM tree root, tree leaf
+WHERE root.oid = $1::oid AND leaf.oid <> root.oid AND (leaf.relkind <> 'r' OR leaf.relpersistence <> 'p' OR NOT CASE
+  WHEN root.relreplident = 'f' THEN leaf.relreplident = 'f'
+  ELSE root.identity <> '{}' AND (leaf.relreplident = 'f' OR leaf.identity @> root.identity) END) LIMIT 1)";
 
 constexpr const char* kSelectPublishedColumns =
     "SELECT attname::text, atttypid::bigint FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
@@ -42,6 +55,15 @@ FROM pg_publication LEFT JOIN pg_publication_tables USING (pubname) WHERE pubnam
 constexpr const char* kSelectRestrictions = R"(
 SELECT to_jsonb(p) ->> 'rowfilter', jsonb_array_elements_text(to_jsonb(p) -> 'attnames') FROM pg_publication_tables p
 WHERE pubname = $1::text AND schemaname = $2::text AND tablename = $3::text)";
+
+Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
+  FLEXI_TRY(const auto rows, catalog.ask(kSelectUnsuitablePartition, {pg::number(table.oid)}));
+  if (rows.size() == 0) return core::ok();
+  const auto partition = "the partition " + std::string(rows.text(0, 0)) + " of " + table.quoted();
+  if (rows.integer(0, 1) == 0) return core::invalid_argument(partition + " is unlogged or foreign, so its changes are not in the WAL");
+  return core::invalid_argument(
+      partition + " has another replica identity than its table. Give the table a primary key and all of them REPLICA IDENTITY DEFAULT, or all of them FULL");
+}
 
 }  // namespace
 
@@ -100,6 +122,10 @@ Result<CapturedTable> Catalog::table(const std::string& written, bool needs_iden
                                   " has no replica identity, so publishing it would make the application's UPDATEs and DELETEs fail. Add a primary key that is "
                                   "not deferrable, or run: ALTER TABLE " +
                                   std::string(rows.text(0, 8)) + " REPLICA IDENTITY FULL");
+  if (rows.integer(0, 9) != 0)
+    return core::invalid_argument("row-level security would hide rows of " + name + ". This would do: ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) +
+                                  " BYPASSRLS");
+  FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
   for (int row = 0; row < columns.size(); ++row)
     table.columns.push_back({std::string(columns.text(row, 0)), static_cast<std::uint32_t>(columns.integer(row, 1))});

@@ -70,7 +70,21 @@ class ChangeSource final : public core::Source {
       FLEXI_TRY(auto table, catalog.table(name, !peek_));
       if (std::ranges::count(tables, table.oid, &CapturedTable::oid) == 0) tables.push_back(std::move(table));
     }
+    for (const auto& table : tables) {
+      FLEXI_TRY(table.is_partitioned ? core::ok() : check_children(catalog, table, tables));
+    }
     return tables;
+  }
+
+  /// A query of the table shows their rows, so they would be missed unnoticed.
+  static Result<void> check_children(Catalog& catalog, const CapturedTable& parent, const std::vector<CapturedTable>& tables) {
+    FLEXI_TRY(const auto children,
+              catalog.ask("SELECT inhrelid::bigint, inhrelid::regclass::text FROM pg_inherits WHERE inhparent = $1::oid", {pg::number(parent.oid)}));
+    for (int row = 0; row < children.size(); ++row)
+      if (std::ranges::count(tables, children.integer(row, 0), &CapturedTable::oid) == 0)
+        return core::invalid_argument(std::string(children.text(row, 1)) + " inherits from " + parent.quoted() +
+                                      ", and has changes of its own: add it to changes");
+    return core::ok();
   }
 
   Result<std::unique_ptr<pg::BlockingConnection>> connect_replication(const Interrupted& interrupted) const {
@@ -134,6 +148,9 @@ class ChangeSource final : public core::Source {
     const auto& position = capture.position;
     const auto slot = "the replication slot " + position.slot;
     FLEXI_TRY(auto state, capture.catalog.slot(position.slot));
+    // In a cluster, a frozen former owner would keep the slot until wal_sender_timeout.
+    if (state && state->is_ours && state->reader_pid != 0 && position.lsn != 0 && capture.intake.member() != core::Intake::Member::only)
+      (void)capture.catalog.ask("SELECT pg_terminate_backend($1::int)", {pg::number(state->reader_pid)});
     // The server takes a moment to notice that our previous connection has ended.
     for (int attempt = 0; attempt < 20 && state && state->reader_pid != 0 && capture.intake.sleep(std::chrono::milliseconds(50)); ++attempt) {
       FLEXI_TRY(state, capture.catalog.slot(position.slot));
