@@ -121,7 +121,7 @@ TEST_P(LogStoreConformance, ATraceFindsItsEntriesAmongOthers) {
 
 TEST_P(LogStoreConformance, ExtraTextsAreKeptAndFound) {
   for (auto& field : core::kLogTexts) {
-    if (!field.extra) continue;
+    if (!core::is_label(field)) continue;
     const std::string of(field.name);
     const std::string words[] = {"error", "a \"b\", \\ Zo\xc3\xab", "error of another kind", ""};
     for (int i = 0; i < 40; ++i) {
@@ -161,6 +161,24 @@ TEST_P(LogStoreConformance, ExtraTextsAreKeptAndFound) {
       store->close();
       ASSERT_TRUE(store->open());
     }
+  }
+}
+
+TEST_P(LogStoreConformance, FieldsAreKeptAndFound) {
+  const std::string fields[] = {R"({"a":"x.*","n":1})", R"({"a":"xy","n":1})", ""};
+  for (int i = 0; i < 30; ++i) {
+    core::LogRecord record{{i < 15 ? "early" : "late", "entry", "", fields[i % 3]}, core::MessageId::generate(), at(i), at(i)};
+    ASSERT_TRUE(wait(store->logs().append(record, {})));
+    record.fields = "{}";
+    EXPECT_EQ(wait(store->logs().append(std::move(record), {})).error().kind, ErrorKind::conflict);
+  }
+  const core::FieldFilter a{{R"({"a":"x.*",)", "absent"}}, n{{R"(,"n":1})"}};
+  EXPECT_EQ(list({.fields = {a}}).value().records.at(0).fields, fields[0]);
+  const std::pair<core::LogQuery, std::size_t> queries[] = {
+      {{.fields = {n}}, 20u}, {{.fields = {n, a}}, 10u}, {{.name = "late", .fields = {a}}, 5u}, {{.q = "early", .fields = {n}}, 10u}};
+  for (auto& [query, expected] : queries) {
+    EXPECT_EQ(list(query).value().records.size(), expected);
+    EXPECT_EQ(count(query), expected);
   }
 }
 
