@@ -214,7 +214,7 @@ def test_an_unclosed_quote_does_not_block_a_followed_file(tmp_path):
     (tmp_path / "a.csv").write_text('id,name\n1,"a\n2,b\n')
     with copying(tmp_path, "a.csv?follow=yes", "out") as copy:
         eventually(lambda: (tmp_path / "out").exists() and json_lines((tmp_path / "out").read_bytes()) == [{"id": "2", "name": "b"}], "the next row")
-        assert "a.csv:2: a quote is not closed" in copy.said()
+        eventually(lambda: "a.csv:2: a quote is not closed" in copy.said(), "the warning")
 
 
 def test_a_padded_preamble_is_not_the_header(tmp_path):

@@ -101,7 +101,7 @@ def test_a_mirror_keeps_every_type(mongo, tmp_path):
 
 def test_a_field_that_is_named_like_a_wrapper_is_not_changed_silently(mongo, tmp_path):
     needs_version(mongo, 5)
-    mongo.database["literal"].insert_one({"a": {"$numberLong": "7"}})
+    mongo.database["literal"].insert_one(RawBSONDocument(bson.encode({"_id": 1, "a": {"$numberLong": "7"}})))
     assert "cannot express" in run_copy(tmp_path, mongo.url("literal"), mongo.url("literal-mirror", "apply=changes"), "--drain", status=1).said
 
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stores a batch as concurrent calls, which the logger's store commits together. It stores each id once, so a batch can simply be sent again.
+// Checkpoint: the time, in Unix microseconds, that the last entry without one of its own was given.
 #include "apps/flows/log_destination.hpp"
 
+#include <charconv>
 #include <condition_variable>
 
+#include "core/timestamp.hpp"
 #include "drivers/logs/log_line.hpp"
 #include "drivers/logs/log_text.hpp"
 #include "runtime/text/json.hpp"
@@ -36,8 +39,18 @@ class LogDestination final : public core::Destination {
  public:
   LogDestination(LogOptions options, OwnServices* services) : options_(std::move(options)), services_(services) {}
 
+  Result<void> resume(std::string_view checkpoint) override {
+    std::int64_t micros = 0;
+    std::from_chars(checkpoint.begin(), checkpoint.end(), micros);
+    last_time_ = core::from_unix_micros(micros);
+    return core::ok();
+  }
+
+  std::string checkpoint() const override { return std::to_string(core::to_unix_micros(last_time_)); }
+
   Result<void> deliver(const core::Delivery& delivery) override {
     if (!services_) return core::unavailable("log: is a destination of a server's actions only");
+    times_.clear();
     const auto answers = std::make_shared<LogAnswers>();
     answers->duplicates.resize(answers->missing = delivery.records.size());
     const auto context = core::CallContext::with_timeout(kTimeout - std::chrono::seconds(1));
@@ -58,6 +71,7 @@ class LogDestination final : public core::Destination {
 
  private:
   void send(const core::Outgoing& outgoing, std::string_view action, core::CallContext context, pipeline::RequestTarget::Done done) {
+    times_.push_back(times_.empty() ? last_time_ : times_.back());
     auto id = core::MessageId::parse(outgoing.id);
     if (!id) return done(id.error());
     const auto text = outgoing.record.value_bytes();
@@ -66,14 +80,14 @@ class LogDestination final : public core::Destination {
     if (!options_.name.empty() && !line.entry.name.empty() && line.entry.name != options_.name) keep_as_field(line.entry);
     if (!options_.name.empty() || line.entry.name.empty()) line.entry.name = options_.name.empty() ? action : options_.name;
     // Entries are listed by their times, so those of one batch must differ.
-    if (!line.time) last_time_ = std::max(outgoing.accepted_at, last_time_ + std::chrono::microseconds(1));
+    if (!line.time) times_.back() = std::max(outgoing.accepted_at, times_.back() + std::chrono::microseconds(1));
     context.trace.trace_id = line.trace;
     context.trace.parent_id.back() = 1;  // a trace context without a parent is not carried to another process
     core::Request request{.id = std::move(id).value(),
                           .action = std::string(core::actions::kLog),
                           .payload = std::move(line.entry),
                           .ack = core::Ack::stored,
-                          .accepted_at = line.time.value_or(last_time_)};
+                          .accepted_at = line.time.value_or(times_.back())};
     services_->send(std::move(request), std::move(context), std::move(done));
   }
 
@@ -88,6 +102,7 @@ class LogDestination final : public core::Destination {
       const auto answer = answers.duplicates[i].value_or(core::unavailable("the logger has not answered in time"));
       if (answer) {
         records[i].stored = true;
+        last_time_ = times_[i];
         skipped_records_ += answer.value();
         continue;
       }
@@ -107,7 +122,8 @@ class LogDestination final : public core::Destination {
   const LogOptions options_;
   OwnServices* const services_;
   drivers::logs::LogLineParser parser_;
-  core::Timestamp last_time_{};
+  core::Timestamp last_time_{};         ///< as of the last stored record, so that a record gets the same time in every attempt
+  std::vector<core::Timestamp> times_;  ///< as of each record of this delivery
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };
 
