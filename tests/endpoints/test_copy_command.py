@@ -127,8 +127,8 @@ def test_connectors_describe_themselves():
     assert all(word in shown for word in ("upsert", "cursor", "Guarantees"))
     assert "did you mean redis?" in run_cli("connectors", "rediz").stderr
     for connector in json.loads(run_cli("connectors", "--json").stdout):
-        roles = [connector[role] for role in ("source", "destination") if role in connector]
-        assert roles and len(roles[0]) > 1, connector["name"]
+        role = "destination" if connector["name"] in ("log", "mail") else "source"
+        assert len(connector[role]) > 1, connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"
 

@@ -14,7 +14,7 @@
 
 namespace flexi::stores::journal {
 
-/// The connections to the journal's primary server. Nothing outlasts a transaction on them, so a pooler may stand in between.
+/// The connections to the journal's primary server. They keep no session state, so they work through a transaction pooler.
 /// Lifetime/threads: any thread
 class ConnectionPool {
  public:
