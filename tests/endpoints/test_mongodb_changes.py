@@ -13,7 +13,7 @@ import bson
 import pytest
 from bson.raw_bson import RawBSONDocument
 from change_support import brief, drain, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
-from copying import copying, run_copy
+from copying import append_lines, copying, run_copy
 from waiting import eventually
 
 
@@ -153,6 +153,54 @@ def test_a_changed_key_does_not_double_the_documents(mongo, shop, tmp_path):
         shop.sql("ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (id, region); UPDATE keyed SET id = id")
         eventually(lambda: "has changed from (id) to (id,region)" in copy.said(), "it says why it waits")
     assert mongo.database["keyed"].count_documents({}) == 1
+
+
+def test_changes_that_an_election_may_have_rolled_back_are_written_again(mongo, make_gate, tmp_path):
+    gate, commands = make_gate(mongo.server.address), []
+
+    def elect_before_the_last_command(chunk):
+        if b"writeConcern" in chunk:
+            commands.append(chunk)
+            if len(commands) == 3:  # the upsert, the delete without the majority, and the wait for it
+                mongo.client.admin.command("replSetStepDown", 1, force=True, secondaryCatchUpPeriodSecs=0)
+                eventually(lambda: mongo.client.admin.command("isMaster")["ismaster"], "it is the primary again")
+        return chunk
+
+    needs_version(mongo, 5)
+    gate.filter(lambda: elect_before_the_last_command)
+    mongo.database["elected"].insert_one({"_id": 2})
+    (tmp_path / "in.jsonl").write_text('{"op":"c","key":{"id":1},"after":{"id":1}}\n{"op":"d","key":{"id":2}}\n')
+    url = mongo.url("elected", "apply=changes&directConnection=true").replace(f":{mongo.server.address[1]}/", f":{gate.port}/")
+    assert "an election may have rolled back" in run_copy(tmp_path, "in.jsonl", url).said
+    assert len(commands) == 6
+    assert list(mongo.database["elected"].find()) == [{"_id": 1, "id": 1}]
+
+
+@pytest.mark.parametrize("option", ["apply=changes", "upsert=yes"])
+def test_a_command_that_outlives_its_process_does_not_overwrite_later_writes(option, mongo, tmp_path):
+    def put(*documents):
+        events = [{"op": "u", "key": {"_id": each["_id"]}, "after": each} for each in documents]
+        append_lines(tmp_path / "in.jsonl", [json.dumps(each).encode() for each in (events if option == "apply=changes" else documents)])
+
+    def running():
+        return list(mongo.client.admin.aggregate([{"$currentOp": {}}, {"$match": {"appName": "flexiconnect", "op": "update", "ns": items.full_name}}]))
+
+    items = mongo.database[f"outlived-{option}"]
+    items.insert_one({"_id": 1})
+    urls = ("in.jsonl", mongo.url(items.name, option))
+    with mongo.client.start_session() as session:
+        session.start_transaction()
+        items.update_one({"_id": 1}, {"$set": {"locked": True}}, session=session)
+        put({"_id": 1, "n": 1}, {"_id": 2, "n": 1})
+        with copying(tmp_path, *urls):
+            eventually(running, "the command waits for the transaction")
+        put({"_id": 2, "n": 2})
+        with copying(tmp_path, *urls) as copy:
+            eventually(lambda: "an earlier write is still running" in copy.said() or len(running()) > 1, "it has tried")
+            assert len(running()) == 1
+            session.abort_transaction()
+            copy.finish()
+    assert list(items.find().sort("_id")) == [{"_id": 1, "n": 1}, {"_id": 2, "n": 2}]
 
 
 def test_a_wrong_address_or_login_is_explained(mongo, tmp_path):

@@ -283,8 +283,8 @@ class Supervisor:
 
     def kill(self):
         """As a crash. But RabbitMQ notes the name of a new quorum queue on the disk up to 5 s late and comes back with a queue that
-        never answers: that is its own affair, and not what the tests are about."""
-        subprocess.run([self.made["eval"], "[dets:sync(T) || T <- dets:all()]"], stdout=subprocess.DEVNULL, timeout=60)
+        never answers, and it can lose a new binding: that is its own affair, and not what the tests are about."""
+        subprocess.run([self.made["eval"], "catch mnesia:sync_log(), [dets:sync(T) || T <- dets:all()]"], stdout=subprocess.DEVNULL, timeout=60)
         self.end_now()
 
     def end_now(self):

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the same state.
-// Consecutive changes of one kind and collection are one command. Only the last command of a delivery waits for the majority.
+// Consecutive changes of one kind and collection are one command. In a replica set, only the last command of a delivery waits for the majority.
 // Checkpoint: a JSON object that has, for each collection, the fields that its _id is made of.
 #include <map>
 
 #include "connectors/mongodb/document_id.hpp"
+#include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/write_options.hpp"
 #include "drivers/changes/change_event.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -37,7 +38,7 @@ class ChangeDestination final : public core::Destination {
 
   Result<void> deliver(const core::Delivery& delivery) override {
     if (!connection_) {
-      FLEXI_TRY(connection_, Connection::open(address_, kWriteTimeout));
+      FLEXI_TRY(connection_, open_after_earlier_writes(address_));
     }
     auto result = store(delivery.records);
     if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;
@@ -103,6 +104,7 @@ class ChangeDestination final : public core::Destination {
 
   /// A write that changes nothing still waits for the earlier ones.
   Result<void> wait_for_majority(const std::string& collection) {
+    if (!connection_->has_unconfirmed_writes()) return core::ok();
     Document entries;
     entries.document("0", Document().document("q", Document().document("_id", Document().array("$in", Document()))).int32("limit", 0));
     FLEXI_TRY(connection_->write(command_of({nullptr, collection, true}, entries), true));

@@ -2,6 +2,7 @@
 #include "connectors/mongodb/connection.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "drivers/mongo/libmongoc.hpp"
 
@@ -30,11 +31,13 @@ core::Error driver_error(const std::string& name, const bson_error_t& error) {
 }  // namespace
 
 struct Connection::Impl {
-  std::string name, database;
+  std::string name, database, application;
   milliseconds timeout;
   std::unique_ptr<mongoc_client_t, Destroy<mongoc_client_destroy>> client{};
   std::unique_ptr<mongoc_client_session_t, Destroy<mongoc_client_session_destroy>> session{};
   Document options{};  ///< the session and the server, which a cursor requires to stay the same
+  std::string election{};  ///< the primary's electionId at the last write; empty: unknown, or the server has none
+  bool has_unconfirmed = false;
 };
 
 Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -50,7 +53,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, mil
     if (!mongoc_uri_has_option(uri.get(), option)) mongoc_uri_set_option_as_int32(uri.get(), option, static_cast<std::int32_t>(time.count()));
   if (!mongoc_uri_has_option(uri.get(), MONGOC_URI_APPNAME)) mongoc_uri_set_appname(uri.get(), "flexiconnect");
 
-  auto impl = std::make_unique<Impl>(Impl{address.name, address.database, timeout});
+  auto impl = std::make_unique<Impl>(Impl{address.name, address.database, mongoc_uri_get_appname(uri.get()), timeout});
   impl->client.reset(mongoc_client_new_from_uri_with_error(uri.get(), &error));
   if (!impl->client) return driver_error(address.name, error);
   mongoc_client_set_error_api(impl->client.get(), MONGOC_ERROR_API_VERSION_2);
@@ -63,10 +66,14 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, mil
   return std::unique_ptr<Connection>(new Connection(std::move(impl)));
 }
 
-Result<Document> Connection::run(const Document& command) {
+std::string Connection::application() const { return impl_->application; }
+
+Result<Document> Connection::run(const Document& command) { return run_on(impl_->database.c_str(), command); }
+
+Result<Document> Connection::run_on(const char* database, const Document& command) {
   bson_t reply;
   bson_error_t error{};
-  const bool done = mongoc_client_command_with_opts(impl_->client.get(), impl_->database.c_str(), command.get(), nullptr, impl_->options.get(), &reply, &error);
+  const bool done = mongoc_client_command_with_opts(impl_->client.get(), database, command.get(), nullptr, impl_->options.get(), &reply, &error);
   Document copy(View{{reinterpret_cast<const char*>(bson_get_data(&reply)), reply.len}});
   bson_destroy(&reply);
   code_ = !done && error.domain == MONGOC_ERROR_SERVER ? static_cast<int>(error.code) : 0;
@@ -75,14 +82,23 @@ Result<Document> Connection::run(const Document& command) {
 }
 
 Result<Document> Connection::write(Document command, bool durable) {
+  // The driver reconnects silently, and mongos hides a failover. Only an unchanged electionId shows that earlier writes were not rolled back.
+  durable = durable || impl_->election.empty();
   Document concern;
   durable ? concern.text("w", "majority").boolean("j", true).int64("wtimeout", impl_->timeout.count() * 3 / 4) : concern.int32("w", 1);
   FLEXI_TRY(auto reply, run(command.document("writeConcern", concern)));
-  if (!reply.view()["writeConcernError"]) return reply;
-  auto error = core::unavailable(impl_->name + ": the majority has not confirmed the write in time");
+  const auto id = reply.view()["electionId"];
+  const auto election = id ? id_bytes(id) : std::string();
+  const bool is_new_primary = std::exchange(impl_->election, election) != election;
+  const bool may_have_lost = std::exchange(impl_->has_unconfirmed, !durable) && is_new_primary;
+  if (!may_have_lost && !reply.view()["writeConcernError"]) return reply;
+  auto error = core::unavailable(
+      impl_->name + (may_have_lost ? ": an election may have rolled back the last writes" : ": the majority has not confirmed the write in time"));
   error.sent = core::Sent::maybe;
   return error;
 }
+
+bool Connection::has_unconfirmed_writes() const { return impl_->has_unconfirmed; }
 
 Cursor::~Cursor() {
   if (id_ != 0) (void)connection_.run(Document().text("killCursors", collection_).array("cursors", Document().int64("0", id_)));

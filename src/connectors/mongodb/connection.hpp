@@ -23,12 +23,17 @@ class Connection {
 
   /// @return the reply; unavailable, beginning with the address
   core::Result<Document> run(const Document& command);
+  core::Result<Document> run_on(const char* database, const Document& command);
+  /// The appName under which the server knows it.
+  std::string application() const;
   /// The server's code of the last error. 0: it gave none.
   int code() const { return code_; }
 
   /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
   /// @return the reply, which may have writeErrors
   core::Result<Document> write(Document command, bool durable);
+  /// Whether the last write did not wait for the majority.
+  bool has_unconfirmed_writes() const;
 
  private:
   struct Impl;

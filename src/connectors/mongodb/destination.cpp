@@ -5,6 +5,7 @@
 
 #include "connectors/mongodb/document_id.hpp"
 #include "connectors/mongodb/mongodb.hpp"
+#include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/write_options.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -22,7 +23,7 @@ class CollectionDestination final : public core::Destination {
 
   Result<void> deliver(const core::Delivery& delivery) override {
     if (!connection_) {
-      FLEXI_TRY(connection_, Connection::open(address_, kWriteTimeout));
+      FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
     }
     auto result = store(convert(delivery.records));
     if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;

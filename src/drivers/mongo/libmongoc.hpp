@@ -46,6 +46,7 @@ FLEXI_LATE(libmongoc, mongoc_server_description_destroy);
 FLEXI_LATE(libmongoc, mongoc_server_description_id);
 FLEXI_LATE(libmongoc, mongoc_uri_copy);
 FLEXI_LATE(libmongoc, mongoc_uri_destroy);
+FLEXI_LATE(libmongoc, mongoc_uri_get_appname);
 FLEXI_LATE(libmongoc, mongoc_uri_get_hosts);
 FLEXI_LATE(libmongoc, mongoc_uri_get_srv_hostname);
 FLEXI_LATE(libmongoc, mongoc_uri_has_option);
