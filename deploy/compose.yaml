@@ -6,6 +6,7 @@
 #   HTTP_PORT, HTTPS_PORT   the proxy's
 #   SITE, BACKEND   the proxy's names of the page's site and the broker's; domains that lead here get certificates by themselves
 #   BROKER_URL, ORIGINS      where the browser finds the broker, and the page's origins, which may administer
+#   MONGO_IMAGE, RABBITMQ_IMAGE   other versions, such as those that created the volumes
 #   EXAMPLE_USER       yes: admin@example.com / verysecret is made in an empty database
 
 x-image: &image
@@ -176,7 +177,7 @@ services:
 
   mongo:
     <<: *database
-    image: mongo:7
+    image: ${MONGO_IMAGE:-mongo:8.0}
     environment:
       MONGO_INITDB_ROOT_USERNAME: admin
       MONGO_INITDB_ROOT_PASSWORD_FILE: /run/secrets/mongo_password
@@ -193,7 +194,7 @@ services:
 
   rabbitmq:
     <<: *database
-    image: rabbitmq:3-management
+    image: ${RABBITMQ_IMAGE:-rabbitmq:4.2-management}
     # Its data is kept under this name.
     hostname: rabbitmq
     secrets:

@@ -6,6 +6,7 @@
 #   PROXY_ENDPOINT, PROXY_ORDER  follow from it (deploy/swarm.mk): vip and start-first, or dnsrr and stop-first
 #   SITE, BACKEND            names of the page's site and the broker's
 #   BROKER_URL, ORIGINS      where the browser finds the broker, and the page's origins, which may administer
+#   MONGO_IMAGE, RABBITMQ_IMAGE  other versions, such as those that created the volumes
 #   ENDPOINT_MODE            dnsrr, or vip, which wants IPVS; our services ask for tasks by name
 version: "3.8"
 
@@ -207,7 +208,7 @@ services:
 
   mongo:
     <<: *database
-    image: mongo:7
+    image: ${MONGO_IMAGE:-mongo:8.0}
     environment:
       MONGO_INITDB_ROOT_USERNAME: admin
       MONGO_INITDB_ROOT_PASSWORD_FILE: /run/secrets/mongo_password
@@ -218,7 +219,7 @@ services:
 
   rabbitmq:
     <<: *database
-    image: rabbitmq:3-management
+    image: ${RABBITMQ_IMAGE:-rabbitmq:4.2-management}
     hostname: rabbitmq  # its data belong to the node of this name
     healthcheck: {<<: *database-health, test: ["CMD", "bash", "-c", "</dev/tcp/127.0.0.1/15672"]}
     networks: [queue]

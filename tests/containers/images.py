@@ -27,7 +27,7 @@ from engine import KEPT, ROOT, why_not  # noqa: E402
 
 BASE, SUITE = "debian:bookworm-slim", "bookworm"
 # The name in deploy/ of what each folder of standins/ stands in for.
-STANDINS = {"postgres": "postgres:15", "rabbitmq": "rabbitmq:3-management", "mongo": "mongo:7", "mailpit": "axllent/mailpit:v1.27", "caddy": "caddy:2"}
+STANDINS = {"postgres": "postgres:15", "rabbitmq": "rabbitmq:4.2-management", "mongo": "mongo:8.0", "mailpit": "axllent/mailpit:v1.27", "caddy": "caddy:2"}
 SERVICES = ("broker-service", "authentication-service", "logger-service", "mail-service", "listener-service", "front-end")
 TARGETS = (*SERVICES, "micro-caddy")
 MAILPIT = "github.com/axllent/mailpit@v1.27.11"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stands in for the image rabbitmq:3-management where no registry is in reach: Debian's RabbitMQ 3.10 with the management plugin.
+# Stands in for the image rabbitmq:4.2-management where no registry is in reach: Debian's RabbitMQ 3.10 with the management plugin.
 FROM debian:bookworm-slim
 RUN printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d \
  && apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends rabbitmq-server && rm -rf /var/lib/apt/lists/* /var/lib/rabbitmq/* \
