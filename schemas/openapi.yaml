@@ -793,7 +793,7 @@ paths:
     delete:
       tags: [administration]
       operationId: discardAllDeadLetters
-      summary: Discards all failed messages for good
+      summary: Discards all failed messages permanently
       description: As for `POST /dlq/replay`.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
@@ -886,7 +886,7 @@ paths:
     delete:
       tags: [administration]
       operationId: discardDeadLetter
-      summary: Discards a failed message for good
+      summary: Discards a failed message permanently
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200": {$ref: "#/components/responses/Administered"}

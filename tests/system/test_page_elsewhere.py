@@ -34,7 +34,7 @@ def test_it_sends_to_the_other_origin(page, elsewhere, preset, status):
     page.choose("preset", preset)
     assert page.send() == status
     if preset != "broker":
-        assert page.fact("received", "Way") and page.fact("received", "Id"), "the headers are exposed to it"
+        assert page.fact("received", "Transport") and page.fact("received", "Id"), "the headers are exposed to it"
     with front_end.client() as here, broker.client() as there:
         if preset == "mail":
             assert len(there.get("/mails").json()["data"]) == 1 and here.get("/mails").json()["data"] == []

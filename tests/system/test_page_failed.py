@@ -62,7 +62,7 @@ def test_replay_and_discard(page, poison, own):  # noqa: F811
     eventually(lambda: page.all(f".letter time[title='{letters(own)[0]['dead_at']}']"), "and is back")
     discard = button(page, "Discard")
     ActionChains(page.driver).double_click(discard).perform()
-    assert "for good" in discard.text and letters(own), "it asks first, and a double click is no answer"
+    assert "permanently" in discard.text and letters(own), "it asks first, and a double click is no answer"
     discard.click()
     eventually(lambda: "Nothing has failed" in page.text("failed-list"), "it is gone")
     assert letters(own) == []
@@ -76,7 +76,7 @@ def test_all_at_once(page, poison, own):  # noqa: F811
     eventually(lambda: "3 messages are back" in page.text("failed-result"), "it counts them")
     eventually(lambda: {letter["id"] for letter in letters(own) if letter["dead_at"] > died} == ids, "they die again")
     eventually(lambda: len(page.all(".letter")) == 3, "and are back")
-    for text in ("Discard all", "Discard all for good?"):
+    for text in ("Discard all", "Discard all permanently?"):
         button(page, text, ".view-head").click()
     eventually(lambda: "Nothing has failed" in page.text("failed-list"), "all are gone")
     assert letters(own) == []
@@ -112,7 +112,7 @@ def test_a_new_letter_leaves_an_opened_one_and_a_half_confirmed_one_alone(page, 
     discard = button(page, "Discard")
     discard.click()
     poison("letter 1.")
-    assert "for good" in discard.text, "the same button still asks"
+    assert "permanently" in discard.text, "the same button still asks"
     assert "letter 0." in page.texts(".letter details[open]")[0]
     discard.click()
     eventually(lambda: [letter["payload"]["data"] for letter in letters(own)] == ["letter 1."], "that one is discarded")

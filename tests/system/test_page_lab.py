@@ -103,7 +103,7 @@ def test_leaving_before_the_charts_are_there_starts_no_race(lab):
 def test_the_servers_limits_are_shown(lab):
     lab.type("lab-text", "x" * 100_000)
     lab.click("lab-start")
-    eventually(lambda: "There is no race" in lab.text("lab-notice") and "lab.max_payload_bytes" in lab.text("lab-notice"), "the reason shows")
+    eventually(lambda: "The race can’t start" in lab.text("lab-notice") and "lab.max_payload_bytes" in lab.text("lab-notice"), "the reason shows")
     assert not any(canvas.is_displayed() for canvas in lab.all("canvas")), "and no empty charts"
     for choice in lab.all("input[name=ways]"):
         choice.click()

@@ -59,7 +59,7 @@ def test_a_caught_mail_is_shown_in_every_way_and_deleted(page, own):
     eventually(lambda: page.text("mail-result").startswith("Not released"), "the reason shows")
     delete = page.one("mail-delete")
     delete.click()
-    assert "for good" in delete.text
+    assert "permanently" in delete.text
     delete.click()
     eventually(lambda: "No mails yet." in page.text("mail-list") and not page.all("#mail h2"), "it is gone")
 
@@ -163,7 +163,7 @@ def test_what_goes_by_smtp_shows_its_state_and_the_servers_words(driver, make_in
         next(row for row in page.all("#mail-list a") if subject in row.text).click()
         eventually(lambda: page.text("mail-subject") == subject, "it opens")
         shown = page.text("mail")
-        assert state in shown and "1 try" in shown and words in page.fact("mail", "The server’s words")
+        assert state in shown and "1 try" in shown and words in page.fact("mail", "Server response")
     assert page.fact("mail-refused", "refuse@example.com") == "550 5.1.1 no such user here"
     page.check_accessible()
     page.go("#/send")

@@ -33,7 +33,7 @@ def test_every_example_is_sent_and_answered(page, preset, status, message, call)
     assert re.fullmatch(r"[\d.]+ m?s", page.fact("received", "Took"))
     eventually(lambda: set(stations(page).values()) == {"reached"}, "the whole way is drawn as taken")
     if preset != "broker":
-        assert page.fact("received", "Way") and page.fact("received", "Id")
+        assert page.fact("received", "Transport") and page.fact("received", "Id")
 
 
 def test_fields_that_nobody_reads_are_named(page):  # noqa: F811
@@ -57,7 +57,7 @@ def test_transport_and_acknowledgement_are_sent(page, via):  # noqa: F811
     page.choose("ack", "stored")
     assert page.send() == "202"
     assert f'"via": "{via}"' in page.text("sent") and '"ack": "stored"' in page.text("sent")
-    assert page.fact("received", "Way").startswith(via)
+    assert page.fact("received", "Transport").startswith(via)
     assert via in page.texts(".way .by")
 
 

@@ -77,7 +77,7 @@ def test_the_tables_have_the_same_facts(system, own):
         envelope(client.post("/handle", json={"action": "auth", "via": DIRECT, "auth": EXAMPLE_USER}), 202)
     system.driver.find_element("css selector", "#system-tables summary").click()
     row = eventually(lambda: next((text for text in system.texts("#system-tables tr") if re.match(rf"Authentication\s+{DIRECT}\s.*\s1\s+0$", text, re.S)), None), "the login is counted")
-    assert "well" in row
+    assert "healthy" in row
     tables = system.text("system-tables")
     assert all(kind in tables for kind in (("PostgreSQL", "MongoDB", "SMTP", "RabbitMQ") if ON_SERVICES else ("SQLite", "Mailbox", "Embedded queue")))
 
@@ -91,11 +91,11 @@ def test_it_is_accessible_with_its_tables(system):
 
 @pytest.mark.parametrize("own", [{"FLEXI_ACTIONS_ORDER_URL": "http://127.0.0.1:1/order"}], indirect=True)
 def test_what_waits_for_a_dead_service_is_said(system, own):
-    assert system.text("system-state") == "All is well"
+    assert system.text("system-state") == "No problems"
     with own.client() as client:
         envelope(client.post("/handle", json={"action": "order", "order": {"n": 1}, "via": "amqp", "ack": "accepted"}), 202)
     eventually(lambda: "order: 1 message waits for it" in system.text("system-problems"), "it is named", seconds=90)
-    assert system.text("system-state") != "All is well"
+    assert system.text("system-state") != "No problems"
 
 
 @PAGE_ALONE
@@ -135,7 +135,7 @@ def test_what_is_down_is_said_and_comes_back(system, own):
     """With services the mail service alone; else the one process that there is."""
     part = own.at("/send")
     address = part.port
-    assert system.text("system-state") == "All is well"
+    assert system.text("system-state") == "No problems"
     part.kill()
     if ON_SERVICES:
         eventually(lambda: "Mail service" in system.text("system-problems"), "it is named")
@@ -145,5 +145,5 @@ def test_what_is_down_is_said_and_comes_back(system, own):
         assert system.all(".system-map .service"), "what was known stays"
     part.settings["FLEXI_HTTP_LISTEN"] = f"127.0.0.1:{address}"  # the page knows no other
     part.start()
-    eventually(lambda: system.text("system-state") == "All is well", "it is well again", seconds=60)
+    eventually(lambda: system.text("system-state") == "No problems", "it is well again", seconds=60)
     assert not system.one("system-notice").is_displayed() and not system.one("system-problems").is_displayed()

@@ -60,7 +60,7 @@ def test_a_user_is_added_disabled_enabled_given_a_password_and_deleted(users, ow
     eventually(lambda: "new password" in users.text("users-notice"), "it says so")
     assert log_in(own) == 401 and log_in(own, "the difference engine") == 202
 
-    press(users, ADA["email"], "Delete", "Delete for good?")
+    press(users, ADA["email"], "Delete", "Delete permanently?")
     eventually(lambda: not row(users, ADA["email"]), "she is gone")
     assert log_in(own, "the difference engine") == 401
 
@@ -75,7 +75,7 @@ def test_hostile_names_stay_text_and_are_found(users, own):
     users.type("users-find", "ONERROR")
     assert [ADA["email"] in each for each in users.texts("#users-list tr")] == [True]
     users.type("users-find", "nobody at all")
-    assert users.all("#users-list tr") == [] and "Nobody" in users.driver.find_element("css selector", ".view").text
+    assert users.all("#users-list tr") == [] and "No user matches" in users.driver.find_element("css selector", ".view").text
 
 
 @PAGE_ALONE

@@ -78,7 +78,7 @@ int print_page(const Envelope& page, bool as_json) {
 bool confirmed(const DlqOptions& options) {
   if (options.yes || options.what != DlqOptions::What::discard) return true;
   return ask_yes_or_no("Discard all failed messages" + (options.action.empty() ? "" : " of " + options.action) +
-                           (options.reason.empty() ? "" : " with this reason") + " for good?",
+                           (options.reason.empty() ? "" : " with this reason") + " permanently?",
                        true);
 }
 
