@@ -75,6 +75,13 @@ groups:
         annotations:
           summary: "messages of {{ $labels.action }} cannot be read from {{ $labels.source }}"
           action: "flexiconnect top shows the error"
+      - alert: SlotRetainsWal
+        expr: max by (action, source) (flexi_source_retained_bytes) > 4 * 2^30
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "PostgreSQL retains {{ $value | humanize1024 }}B of WAL for {{ $labels.source }} of {{ $labels.action }}"
+          action: "flexiconnect top shows whether the source is paused, failing or slow"
 
   - name: flexiconnect-spool
     rules:

@@ -96,6 +96,8 @@ tests:
       - {series: 'flexi_destination_failing{action="orders", destination="crm"}', values: 0x65 1x15}
       - {series: 'flexi_destination_oldest_seconds{action="orders", destination="crm"}', values: 0x65 0+15x15}
       - {series: 'flexi_source_failing{action="orders", source="shop"}', values: 1x80}
+      - {series: 'flexi_source_retained_bytes{action="orders", source="shop"}', values: 0+200000000x80}
+      - {series: 'flexi_source_retained_bytes{action="users", source="crm"}', values: 20000000x80}
     promql_expr_test:
       - expr: 'count by (alertname, destination) (ALERTS{alertstate="firing", alertname!="ServiceAbsent"})'
         eval_time: 19m
@@ -103,6 +105,7 @@ tests:
           - {labels: '{alertname="DestinationFails", destination="erp"}', value: 1}
           - {labels: '{alertname="DestinationLags", destination="erp"}', value: 1}
           - {labels: '{alertname="SourceFails"}', value: 1}
+          - {labels: '{alertname="SlotRetainsWal"}', value: 1}
 
   - name: requests are slow and fail
     interval: 15s

@@ -29,6 +29,15 @@ LINES = {
     '{"name":"event","data":"as ever"}': {"name": "event", "data": "as ever"},
     '{"time":"soon","n":1}': {"data": '{"time":"soon","n":1}', "fields": {"time": "soon", "n": 1}},
     "2026-04-03T15:30:00Z INFO server: x=1 is wrong": {"name": "orders", "data": "2026-04-03T15:30:00Z INFO server: x=1 is wrong"},
+    '{"message":"ecs","log":{"level":"WARN"},"service":{"name":"api"},"trace":{"id":"' + TRACE + '"}}': {
+        "name": "api",
+        "data": "ecs",
+        "severity": "warn",
+        "trace_id": TRACE,
+        "fields": {"log.level": "WARN", "service.name": "api", "trace.id": TRACE},
+    },
+    '{"level":"INFO","fields":{"message":"tracing","n":1}}': {"data": "tracing", "severity": "info", "fields": {"message": "tracing", "n": 1}},
+    r'msg="caf\u00e9 \ud83d\ude00" path="C:\users"': {"data": "café 😀", "fields": {"path": "C:\\users"}},
     "tag=a tag=b": {"data": "tag=a tag=b", "fields": {"tag": "a", "tag#2": "b"}},
     '{"broken": ': {"data": '{"broken": '},
 }

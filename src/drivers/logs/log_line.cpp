@@ -20,9 +20,18 @@ using Names = std::initializer_list<std::string_view>;
 constexpr std::size_t kMaxLabelBytes = 1024;
 
 /// Offers the members with these names, in the names' order, and removes the first that is accepted.
-void extract(std::vector<JsonMember>& members, Names names, auto accept) {
+bool extract(std::vector<JsonMember>& members, Names names, auto accept) {
   for (const auto name : names)
-    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) return void(members.erase(found));
+    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) return members.erase(found), true;
+  return false;
+}
+
+/// Offers a member of a nested object, which stays among the fields.
+bool read_nested(std::span<const JsonMember> members, runtime::JsonMembers& parser, std::string_view object, std::string_view name, auto accept) {
+  const auto outer = std::ranges::find(members, object, &JsonMember::name);
+  if (outer == members.end() || outer->kind != Kind::object || !parser.parse(outer->text)) return false;
+  const auto found = std::ranges::find(parser.members(), name, &JsonMember::name);
+  return found != parser.members().end() && accept(*found);
 }
 
 /// Numbers are those of Pino and Bunyan.
@@ -76,6 +85,8 @@ bool LogLineParser::read_logfmt(std::string_view text) {
     const bool is_quoted = rest.starts_with('"');
     const auto size = is_quoted ? unquote(rest, unescaped_.emplace_back()) : std::min(rest.find_first_of(" \t"), rest.size());
     if (is_quoted && size == 0) return false;
+    if (const auto quoted = rest.substr(0, size); is_quoted && quoted.find("\\u") != quoted.npos)
+      if (nested_parser_.parse(json_.assign("{\"\":").append(quoted).append("}"))) unescaped_.back() = nested_parser_.members().front().text;
     pairs_.push_back({name, Kind::string, is_quoted ? unescaped_.back() : rest.substr(0, size)});
     rest.remove_prefix(size);
   }
@@ -93,19 +104,24 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
     if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
     return !entry.name.empty();
   };
-  const auto count = members.size();
-  extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data);
-  if (members.size() == count && std::ranges::count(members, "name", &JsonMember::name) > 0) extract(members, {"data"}, take_data);
-  const bool has_message = members.size() < count;
-  extract(members, {"service", "service.name", "app", "logger", "logger_name"}, take_name);
+  const auto take_severity = [&](const JsonMember& member) {
+    return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty();
+  };
+  const auto take_trace = [&](const JsonMember& member) {
+    return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) != core::TraceId{};
+  };
+  const bool has_message = extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data) ||
+                           (std::ranges::count(members, "name", &JsonMember::name) > 0 && extract(members, {"data"}, take_data)) ||
+                           read_nested(members, nested_parser_, "fields", "message", take_data);
+  if (!extract(members, {"service", "service.name", "app", "logger", "logger_name"}, take_name))
+    read_nested(members, nested_parser_, "service", "name", take_name);
   if (entry.name.empty() && has_message) extract(members, {"name"}, take_name);  // otherwise it is more likely a customer's
-  extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"},
-          [&](const JsonMember& member) { return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty(); });
+  if (!extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"}, take_severity))
+    read_nested(members, nested_parser_, "log", "level", take_severity);
   extract(members, {"time", "timestamp", "ts", "@timestamp", "@t", "t", "created_at"},
           [&](auto& member) { return bool(line.time = parse_log_time(member.text)); });
-  extract(members, {"trace_id", "traceId", "traceID", "trace.id", "TraceId", "@tr"}, [&](const JsonMember& member) {
-    return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) != core::TraceId{};
-  });
+  if (!extract(members, {"trace_id", "traceId", "traceID", "trace.id", "TraceId", "@tr"}, take_trace))
+    read_nested(members, nested_parser_, "trace", "id", take_trace);
   entry.fields = fields_of(members);
   return line;
 }
