@@ -89,6 +89,7 @@ screenshots: deps-test quick ## pictures of every view of the page, into build/s
 	@tools/screenshots $(QUICK)/flexiconnect build/screenshots
 
 profile: deps-test ## count what runs often under load, for the release to be compiled by (cmake/release.profdata.tar.xz); some 10 minutes
+	@tools/deps bench
 	@cmake --preset release -B build/profile -DFLEXI_PROFILE=make -DFLEXI_TESTS=OFF
 	@ninja -C build/profile flexiconnect
 	@tools/profile build/profile/flexiconnect

@@ -163,7 +163,7 @@ def measure_otlp(binary: pathlib.Path, folder: pathlib.Path, seconds: int) -> Ro
             sys.exit("the log lacks entries, or has too many")
     shutil.rmtree(folder / "data")
     with FlowServer(binary, folder, "") as server:
-        return row_of(ours, wrk(folder, server.url, "/handle", log_body(), 64, seconds)[0], peak)
+        return row_of(ours, wrk(folder, f"http://{server.url}", "/handle", log_body(), 64, seconds)[0], peak)
 
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int) -> None:

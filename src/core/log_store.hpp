@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,15 @@ struct FoundLog {
 
 enum class Appended { stored, duplicate };
 
+/// Appends many records in one commit, each as LogStore::append() does.
+/// Lifetime/threads: any thread that may block
+class LogBatchWriter {
+ public:
+  virtual ~LogBatchWriter() = default;
+  /// @return when they are durable, one result for each; an error if the commit has failed
+  virtual Result<std::vector<Result<Appended>>> append_all(std::span<const LogRecord> records) = 0;
+};
+
 /// Where log entries live. Append is idempotent by id: the same id and payload again is `duplicate`, the same id with
 /// another payload is `conflict`.
 /// Lifetime/threads: any thread; outlives its calls
@@ -74,6 +84,8 @@ class LogStore {
   virtual ~LogStore() = default;
   /// @return when the record is durable; unavailable where the store can't take it (full disk)
   virtual awaitable<Result<Appended>> append(LogRecord record, CallContext context) = 0;
+  /// Null: the store only groups concurrent calls of append().
+  virtual LogBatchWriter* batch_writer() { return nullptr; }
   /// @return invalid_argument for a cursor that is not one
   virtual awaitable<Result<LogPage>> list(LogQuery query, CallContext context) = 0;
   /// @return not_found

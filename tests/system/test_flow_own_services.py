@@ -94,6 +94,17 @@ def test_each_line_is_stored_once_and_in_order_despite_kills(serve, store, tmp_p
     server.expect_ledger(in_flight=0, dead_lettered=0)
 
 
+def test_a_refused_entry_leaves_the_rest_of_its_batch_stored_and_tailed(serve, store, tmp_path):
+    server = serve(action(sources=["file:in?follow=yes&format=lines"], to=["log:"]), **store)
+    until(lambda: count(server) == 0, "the store is reached")
+    with server.http.stream("GET", "/logs/tail") as stream:
+        append(tmp_path / "in", ["first", "\x01" * 600_000, "last"])  # over 3 MiB as JSON
+        events = (json.loads(line[5:]) for line in stream.iter_lines() if line.startswith("data:"))
+        assert {next(events)["data"], next(events)["data"]} == {"first", "last"}
+    assert "bytes long as JSON" in server.expect_dead_letters(1)[0]["reason"]
+    assert [entry["data"] for entry in server.get("/logs")] == ["last", "first"]
+
+
 @pytest.mark.parametrize("mode, more", [("yes", ["plain", "12:00:03 last"]), ("time", ["12:00:03 last"])])
 def test_a_stack_trace_is_one_message(tmp_path, mode, more):
     (tmp_path / "in").write_text(f"{JAVA}\n{PYTHON}\nplain\n\n12:00:03 last\n".replace("\n", "\r\n"))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stores a batch as concurrent calls, which the logger's store commits together. It stores each id once, so a batch can simply be sent again.
+// The embedded logger commits a whole batch; any other gets concurrent calls. It stores each id once, so a batch can simply be sent again.
 // Checkpoint: the time, in Unix microseconds, that the last entry without one of its own was given.
 #include "apps/flows/log_destination.hpp"
 
@@ -27,13 +27,33 @@ struct LogOptions {
   }
 };
 
-/// The answers to the calls of one delivery. It outlives a delivery that has given up.
-struct LogAnswers {
-  std::mutex mutex{};
-  std::condition_variable complete{};
-  std::vector<std::optional<Result<bool>>> duplicates{};
-  std::size_t missing = 0;
-};
+using services::logger::LogCall;
+using LogResults = std::vector<Result<core::Appended>>;
+
+/// A call takes about 100 kB while it runs.
+constexpr std::size_t kMaxConcurrentCalls = 256;
+
+LogResults call_each(OwnServices& services, std::span<LogCall> calls) {
+  /// It outlives a delivery that has given up.
+  struct Answers {
+    std::mutex mutex{};
+    std::condition_variable complete{};
+    LogResults results{};
+    std::size_t missing = 0;
+  };
+  const auto answers = std::make_shared<Answers>();
+  answers->results.assign(answers->missing = calls.size(), core::unavailable("the logger has not answered in time"));
+  for (std::size_t i = 0; i < calls.size(); ++i)
+    services.send(std::move(calls[i].request), std::move(calls[i].context), [answers, i](const Result<core::Reply>& reply) {
+      std::lock_guard lock(answers->mutex);
+      if (reply) answers->results[i] = reply.value().duplicate ? core::Appended::duplicate : core::Appended::stored;
+      else answers->results[i] = reply.error();
+      if (--answers->missing == 0) answers->complete.notify_one();
+    });
+  std::unique_lock lock(answers->mutex);
+  answers->complete.wait_for(lock, core::Destination::kTimeout, [&answers] { return answers->missing == 0; });
+  return answers->results;
+}
 
 class LogDestination final : public core::Destination {
  public:
@@ -50,19 +70,14 @@ class LogDestination final : public core::Destination {
 
   Result<void> deliver(const core::Delivery& delivery) override {
     if (!services_) return core::unavailable("log: is a destination of a server's actions only");
-    times_.clear();
-    const auto answers = std::make_shared<LogAnswers>();
-    answers->duplicates.resize(answers->missing = delivery.records.size());
+    const bool is_batch = services_->stores_log_batches();
+    const auto records = is_batch ? delivery.records : delivery.records.first(std::min(delivery.records.size(), kMaxConcurrentCalls));
     const auto context = core::CallContext::with_timeout(kTimeout - std::chrono::seconds(1));
-    for (std::size_t i = 0; i < delivery.records.size(); ++i)
-      send(delivery.records[i], delivery.action, context, [answers, i](const Result<core::Reply>& reply) {
-        std::lock_guard lock(answers->mutex);
-        answers->duplicates[i] = reply ? Result<bool>(reply.value().duplicate) : Result<bool>(reply.error());
-        if (--answers->missing == 0) answers->complete.notify_one();
-      });
-    std::unique_lock lock(answers->mutex);
-    answers->complete.wait_for(lock, kTimeout, [&answers] { return answers->missing == 0; });
-    return settle(delivery.records, *answers);
+    std::vector<LogCall> calls;
+    calls.reserve(records.size());
+    times_.clear();
+    for (const auto& outgoing : records) calls.push_back(call_for(outgoing, delivery.action, context));
+    return settle(records, is_batch ? services_->store_logs(calls) : call_each(*services_, calls));
   }
 
   std::size_t max_batch_records() const override { return 2048; }
@@ -70,10 +85,9 @@ class LogDestination final : public core::Destination {
   Result<std::string> probe() override { return core::unimplemented("log: is the server's own logger"); }
 
  private:
-  void send(const core::Outgoing& outgoing, std::string_view action, core::CallContext context, pipeline::RequestTarget::Done done) {
+  LogCall call_for(const core::Outgoing& outgoing, std::string_view action, core::CallContext context) {
     times_.push_back(times_.empty() ? last_time_ : times_.back());
     auto id = core::MessageId::parse(outgoing.id);
-    if (!id) return done(id.error());
     const auto text = outgoing.record.value_bytes();
     std::string buffer;
     auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at) : drivers::logs::LogLine{{"", std::string(drivers::logs::as_log_text(text, buffer))}};
@@ -83,12 +97,12 @@ class LogDestination final : public core::Destination {
     if (!line.time) times_.back() = std::max(outgoing.accepted_at, times_.back() + std::chrono::microseconds(1));
     context.trace.trace_id = line.trace;
     context.trace.parent_id.back() = 1;  // a trace context without a parent is not carried to another process
-    core::Request request{.id = std::move(id).value(),
+    core::Request request{.id = id ? std::move(id).value() : core::MessageId(),  // the logger refuses an empty one
                           .action = std::string(core::actions::kLog),
                           .payload = std::move(line.entry),
                           .ack = core::Ack::stored,
                           .accepted_at = line.time.value_or(times_.back())};
-    services_->send(std::move(request), std::move(context), std::move(done));
+    return {std::move(request), std::move(context)};
   }
 
   static void keep_as_field(core::LogEntry& entry) {
@@ -97,13 +111,13 @@ class LogDestination final : public core::Destination {
   }
 
   /// Entries after a failed one may be stored too. They are sent again, and recognised.
-  Result<void> settle(std::span<core::Outgoing> records, const LogAnswers& answers) {
+  Result<void> settle(std::span<core::Outgoing> records, const LogResults& answers) {
     for (std::size_t i = 0; i < records.size(); ++i) {
-      const auto answer = answers.duplicates[i].value_or(core::unavailable("the logger has not answered in time"));
+      const auto& answer = answers[i];
       if (answer) {
         records[i].stored = true;
         last_time_ = times_[i];
-        skipped_records_ += answer.value();
+        skipped_records_ += answer.value() == core::Appended::duplicate;
         continue;
       }
       auto error = answer.error();

@@ -3,8 +3,10 @@
 
 #include <atomic>
 #include <mutex>
+#include <shared_mutex>
 
 #include "apps/flows/handler_target.hpp"
+#include "services/logger/logger_service.hpp"
 
 namespace flexi::apps {
 
@@ -14,8 +16,12 @@ class OwnServices final : public core::Handler {
  public:
   OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log);
 
-  /// Either may be null.
-  void open(core::Handler* logger, core::Handler* mail) { logger_ = logger, mail_ = mail; }
+  /// Each may be null. @param local the logger, if it runs in this process
+  void open(core::Handler* logger, core::Handler* mail, services::logger::LoggerService* local);
+  /// Whether store_logs() is available. Otherwise, entries are sent one by one.
+  bool stores_log_batches() const { return batch_logger_ != nullptr; }
+  /// As LoggerService::store_all().
+  std::vector<core::Result<core::Appended>> store_logs(std::span<services::logger::LogCall> calls);
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
   /// As RequestTarget::send().
   void send(core::Request request, core::CallContext context, pipeline::RequestTarget::Done done);
@@ -23,6 +29,8 @@ class OwnServices final : public core::Handler {
 
  private:
   std::atomic<core::Handler*> logger_ = nullptr, mail_ = nullptr;
+  std::atomic<services::logger::LoggerService*> batch_logger_ = nullptr;
+  std::shared_mutex batch_mutex_;  ///< keeps the logger from being closed during a batch
   HandlerTargets targets_;
   std::mutex mutex_;
   std::shared_ptr<pipeline::RequestTarget> target_;

@@ -109,7 +109,7 @@ class Running {
     if (role_.broker) messages_.open(storage_, process_, ways_, queueing_, actions_.flow_service());
     if (role_.broker) lab_.emplace(settings_.lab, lab_ports());
     if (role_.broker) broker_ = services::broker::make_broker(broker_parts(), settings_.broker);
-    own_services_.open(way_to(kLogger), way_to(core::actions::kMail));
+    own_services_.open(way_to(kLogger), way_to(core::actions::kMail), services_.logger());
     FLEXI_TRY(consume());
     const Served served{.broker = guarded(broker_.get(), broker_gate_), .services = guarded(services_door(), services_gate_), .page = role_.page,
                         .log_grpc = log_grpc(), .login_tokens = accounts() != nullptr};

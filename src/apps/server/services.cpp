@@ -162,6 +162,12 @@ Result<void> Services::open(ServiceParts parts, const RoleTraits& role, core::De
   return core::ok();
 }
 
+services::logger::LoggerService* Services::logger() const {
+  for (auto& service : running)
+    if (auto* logger = dynamic_cast<services::logger::LoggerService*>(service.handler.get())) return logger;
+  return nullptr;
+}
+
 void Services::stop_tails() {
   for (auto& service : running)
     if (service.stop_tails) service.stop_tails();

@@ -14,6 +14,10 @@
 #include "services/broker/ledger_service.hpp"
 #include "services/listener/dead_letter_service.hpp"
 
+namespace flexi::services::logger {
+class LoggerService;
+}
+
 namespace flexi::apps {
 
 /// What a service that runs here may use. All of it outlives the service.
@@ -68,6 +72,8 @@ struct Services {
   /// @param queue_letters what the queue gave up on; null: there is no queue
   /// @param system        answers system.get
   core::Result<void> open(ServiceParts parts, const RoleTraits& role, core::DeadLetters* queue_letters, core::Handler& system);
+  /// Null: it runs elsewhere.
+  services::logger::LoggerService* logger() const;
   void stop_tails();
   /// Behind the stop of whoever calls them, before what they use: mails that are being sent are noted, and what runs behind answers ends.
   core::awaitable<void> stop(core::StopOptions options);

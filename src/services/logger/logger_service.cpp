@@ -103,6 +103,26 @@ std::string page_to_json(const std::vector<core::LogRecord>& records) {
   return json.take();
 }
 
+/// Takes the request's entry and the context's hops.
+Result<core::LogRecord> record_of(core::Request& request, CallContext& context) {
+  FLEXI_TRY(check_log(request.payload));
+  auto& entry = request.payload.edit<core::LogEntry>();
+  if (!entry.fields.empty()) {
+    entry.fields = flatten_fields(entry.fields);
+    FLEXI_TRY(check_log(request.payload));  // dotted names make them longer
+  }
+  const auto now = std::chrono::system_clock::now();
+  const auto way = core::departed_by(context.hops);
+  const bool published = core::counted_by_publisher(context.hops);
+  context.add_hop("logger");
+  core::LogRecord record{std::move(entry), std::move(request.id), request.accepted_at == core::Timestamp{} ? now : request.accepted_at, now};
+  record.trace_id = context.trace.trace_id;
+  record.hops = std::move(context.hops);
+  record.via = way.value_or(request.via);
+  record.published = published;
+  return record;
+}
+
 }  // namespace
 
 Result<void> check_log(const core::Payload& payload) {
@@ -147,22 +167,30 @@ awaitable<Result<Reply>> LoggerService::read(core::Request request, CallContext 
   co_return co_await list(*params, std::move(context));
 }
 
-awaitable<Result<Reply>> LoggerService::store_entry(core::Request request, CallContext context) {
-  if (auto checked = check_log(request.payload); !checked) co_return checked.error();
-  auto& entry = request.payload.edit<core::LogEntry>();
-  if (!entry.fields.empty()) {
-    entry.fields = flatten_fields(entry.fields);
-    FLEXI_CO_TRY(check_log(request.payload));  // dotted names make them longer
+std::vector<Result<core::Appended>> LoggerService::store_all(std::span<LogCall> calls) {
+  std::vector<Result<core::Appended>> results;
+  std::vector<core::LogRecord> records;
+  results.reserve(calls.size()), records.reserve(calls.size());
+  for (auto& [request, context] : calls) {
+    auto record = record_of(request, context);
+    results.push_back(record ? Result<core::Appended>(core::Appended::stored) : record.error());
+    if (record) records.push_back(std::move(record).value());
   }
-  const auto now = std::chrono::system_clock::now();
-  const auto way = core::departed_by(context.hops);
-  const bool published = core::counted_by_publisher(context.hops);
-  context.add_hop("logger");
-  core::LogRecord record{std::move(entry), std::move(request.id), request.accepted_at == core::Timestamp{} ? now : request.accepted_at, now};
-  record.trace_id = context.trace.trace_id;
-  record.hops = std::move(context.hops);
-  record.via = way.value_or(request.via);
-  record.published = published;
+  const auto appended = store_.batch_writer()->append_all(records);
+  const bool has_readers = hub_.has_subscribers();
+  for (std::size_t next = 0; auto& result : results) {
+    if (!result) continue;
+    result = appended ? appended.value()[next] : appended.error();
+    if (has_readers && result && result.value() == core::Appended::stored) hub_.publish(records[next]);
+    ++next;
+  }
+  return results;
+}
+
+awaitable<Result<Reply>> LoggerService::store_entry(core::Request request, CallContext context) {
+  auto made = record_of(request, context);
+  if (!made) co_return made.error();
+  auto& record = made.value();
   // The store takes the record with it, so a copy is kept where somebody may want to see it.
   std::optional<core::LogRecord> seen;
   if (hub_.has_subscribers()) seen = record;

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
+#include <vector>
 
 #include "core/log_store.hpp"
 #include "runtime/config/options.hpp"
@@ -22,6 +24,12 @@ struct LoggerOptions {
 /// @return invalid_argument that names the field
 core::Result<void> check_log(const core::Payload& payload);
 
+/// A "log" request with its context.
+struct LogCall {
+  core::Request request;
+  core::CallContext context;
+};
+
 /// Answers "log", "logs.list", "logs.count", "logs.get", "logs.known" and "logs.tail".
 /// Lifetime/threads: any thread; `store` outlives it
 class LoggerService final : public core::Handler {
@@ -29,6 +37,9 @@ class LoggerService final : public core::Handler {
   LoggerService(core::LogStore& store, LoggerOptions options);
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
+  bool stores_batches() const { return store_.batch_writer() != nullptr; }
+  /// As handle() for each, in one commit. It blocks, and requires stores_batches().
+  std::vector<core::Result<core::Appended>> store_all(std::span<LogCall> calls);
   /// Ends the streams of logs.tail, which would keep their connections open for ever; entries are stored as before.
   void stop_tails() { hub_.close(); }
 

@@ -170,17 +170,18 @@ auto reading(core::CallContext context, auto job) {
   };
 }
 
-class SqliteLogStore final : public core::LogStore {
+class SqliteLogStore final : public core::LogStore, private core::LogBatchWriter {
  public:
   SqliteLogStore(Database& database, LogStoreOptions options, LedgerBook* book) : database_(database), options_(options), book_(book) {}
 
   core::awaitable<core::Result<core::Appended>> append(core::LogRecord record, core::CallContext context) override {
     record.hops = core::shorten_hops(record.hops, record.created_at);
     const auto bytes = record.name.size() + record.data.size();
-    auto job = [record = std::move(record), book = record.moved ? nullptr : book_](Connection& connection) { return append_now(connection, record, book); };
+    auto job = [record = std::move(record), book = record.moved ? nullptr : book_](Connection& connection) { return append_now(connection, record, record.hops, book); };
     return database_.write(Atomicity::single_statement, std::move(job), std::move(context), bytes);
   }
 
+  core::LogBatchWriter* batch_writer() override { return this; }
   core::awaitable<core::Result<core::LogPage>> list(core::LogQuery query, core::CallContext context) override;
   core::awaitable<core::Result<std::uint64_t>> count(core::LogQuery query, core::CallContext context) override;
   core::awaitable<core::Result<core::FoundLog>> find(core::MessageId id, core::CallContext context) override;
@@ -188,7 +189,8 @@ class SqliteLogStore final : public core::LogStore {
   core::awaitable<core::Result<std::optional<std::uint64_t>>> estimate(core::CallContext context) override;
 
  private:
-  static core::Result<core::Appended> append_now(Connection& connection, const core::LogRecord& record, LedgerBook* book);
+  core::Result<std::vector<core::Result<core::Appended>>> append_all(std::span<const core::LogRecord> records) override;
+  static core::Result<core::Appended> append_now(Connection& connection, const core::LogRecord& record, std::string_view short_hops, LedgerBook* book);
   core::Result<LogRange> range_of(const core::LogQuery& query) const;
   core::awaitable<core::Result<void>> catch_up(core::CallContext context);
 
@@ -197,7 +199,22 @@ class SqliteLogStore final : public core::LogStore {
   LedgerBook* book_;  ///< none: nothing is counted
 };
 
-core::Result<core::Appended> SqliteLogStore::append_now(Connection& connection, const core::LogRecord& record, LedgerBook* book) {
+core::Result<std::vector<core::Result<core::Appended>>> SqliteLogStore::append_all(std::span<const core::LogRecord> records) {
+  std::vector<core::Result<core::Appended>> results;
+  results.reserve(records.size());
+  // The job fails only with its transaction: undoing it alone would leave its entries counted in the ledger.
+  const auto job = [&](Connection& connection) -> core::Result<void> {
+    for (const auto& record : records) {
+      const auto& result = results.emplace_back(append_now(connection, record, core::shorten_hops(record.hops, record.created_at), record.moved ? nullptr : book_));
+      if (!result && !connection.in_transaction()) return result.error();
+    }
+    return core::ok();
+  };
+  FLEXI_TRY(database_.write_blocking(job));
+  return results;
+}
+
+core::Result<core::Appended> SqliteLogStore::append_now(Connection& connection, const core::LogRecord& record, std::string_view short_hops, LedgerBook* book) {
   if (record.id.empty()) return core::invalid_argument("id is required");
   const auto accepted_by = record.published ? drivers::sqlite::AcceptedBy::publisher : drivers::sqlite::AcceptedBy::store;
   const auto extras = write_extras(record);
@@ -209,7 +226,7 @@ core::Result<core::Appended> SqliteLogStore::append_now(Connection& connection, 
     insert.bind(4, core::to_unix_micros(record.created_at)).bind(5, core::to_unix_micros(record.updated_at));
     if (record.trace_id == core::TraceId{}) insert.bind_null(6);
     else insert.bind_blob(6, bytes_of(record.trace_id));
-    insert.bind(7, record.hops).bind(8, core::to_string(record.via));
+    insert.bind(7, short_hops).bind(8, core::to_string(record.via));
     bind_extras(insert, 9);
     FLEXI_TRY(insert.run());
   }
