@@ -92,8 +92,8 @@ Result<Document> Connection::write(Document command, bool durable) {
   const bool is_new_primary = std::exchange(impl_->election, election) != election;
   const bool may_have_lost = std::exchange(impl_->has_unconfirmed, !durable) && is_new_primary;
   if (!may_have_lost && !reply.view()["writeConcernError"]) return reply;
-  auto error = core::unavailable(
-      impl_->name + (may_have_lost ? ": an election may have rolled back the last writes" : ": the majority has not confirmed the write in time"));
+  auto error = core::unavailable(impl_->name +
+                                 (may_have_lost ? ": an election may have rolled back the last writes" : ": the majority has not confirmed the write in time"));
   error.sent = core::Sent::maybe;
   return error;
 }

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "connectors/mongodb/document_id.hpp"
-#include "connectors/mongodb/mongodb.hpp"
 #include "connectors/mongodb/earlier_writes.hpp"
+#include "connectors/mongodb/mongodb.hpp"
 #include "connectors/mongodb/write_options.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"

@@ -104,15 +104,14 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
     if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
     return !entry.name.empty();
   };
-  const auto take_severity = [&](const JsonMember& member) {
-    return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty();
-  };
+  const auto take_severity = [&](const JsonMember& member) { return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty(); };
   const auto take_trace = [&](const JsonMember& member) {
     return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) != core::TraceId{};
   };
-  const bool has_message = extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data) ||
-                           (std::ranges::count(members, "name", &JsonMember::name) > 0 && extract(members, {"data"}, take_data)) ||
-                           read_nested(members, nested_parser_, "fields", "message", take_data);
+  const bool has_message =
+      extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data) ||
+      (std::ranges::count(members, "name", &JsonMember::name) > 0 && extract(members, {"data"}, take_data)) ||
+      read_nested(members, nested_parser_, "fields", "message", take_data);
   if (!extract(members, {"service", "service.name", "app", "logger", "logger_name"}, take_name))
     read_nested(members, nested_parser_, "service", "name", take_name);
   if (entry.name.empty() && has_message) extract(members, {"name"}, take_name);  // otherwise it is more likely a customer's
