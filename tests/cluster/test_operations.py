@@ -121,7 +121,7 @@ def test_idle_flows_cost_no_queries_or_connections_of_their_own(cluster, tmp_pat
         count = [0]
 
         def count_statements(chunk):
-            count[0] += chunk.count(b"flexi_journal_state") + chunk.count(b"flexi_journal_batches")
+            count[0] += chunk.count(b"S\0\0\0\4")  # the Sync message that ends each one
             return chunk
 
         node.gate.filter(lambda: count_statements)

@@ -4,9 +4,11 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/plain_connection.hpp"
+#include "drivers/postgres/statement_cache.hpp"
 
 namespace flexi::drivers::postgres {
 
@@ -18,6 +20,7 @@ struct BlockingConnection::Impl {
   bool broken = false;
   std::function<bool()> interrupted;
   std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
+  std::optional<StatementCache> statements;
 
   /// @return false: the time has passed
   bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
@@ -78,9 +81,33 @@ Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<V
     lengths.push_back(static_cast<int>(value.bytes.size()));
     formats.push_back(value.binary);
   }
-  if (!PQsendQueryParams(connection, sql.c_str(), static_cast<int>(values.size()), nullptr, texts.data(), lengths.data(), formats.data(), 1))
-    return lost(words_of(connection));
+  FLEXI_TRY(const auto name, prepared_name(sql, values.size(), until));
+  const auto count = static_cast<int>(values.size());
+  const bool sent = name.empty() ? PQsendQueryParams(connection, sql.c_str(), count, nullptr, texts.data(), lengths.data(), formats.data(), 1)
+                                 : PQsendQueryPrepared(connection, name.c_str(), count, texts.data(), lengths.data(), formats.data(), 1);
+  if (!sent) return lost(words_of(connection));
   return read_answer(until);
+}
+
+Result<std::string> BlockingConnection::prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline) {
+  auto* connection = impl_->connection.get();
+  if (!impl_->statements) return std::string();
+  if (impl_->statements->expire()) {
+    if (!PQsendQuery(connection, "DEALLOCATE ALL")) return lost(words_of(connection));
+    FLEXI_TRY(read_answer(deadline));
+  }
+  auto& entry = impl_->statements->use(sql);
+  if (!entry.name.empty() || !entry.is_frequent()) return entry.name;
+  auto name = impl_->statements->new_name();
+  if (!PQsendPrepare(connection, name.c_str(), sql.c_str(), static_cast<int>(parameters), nullptr)) return lost(words_of(connection));
+  FLEXI_TRY(read_answer(deadline));
+  return entry.name = std::move(name);
+}
+
+Result<void> BlockingConnection::cache_statements(milliseconds timeout) {
+  FLEXI_TRY(const auto session, ask("SELECT pg_backend_pid()::bigint", {}, timeout));
+  if (session.integer(0, 0) == PQbackendPID(impl_->connection.get())) impl_->statements.emplace();
+  return core::ok();
 }
 
 Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeout) {

@@ -38,6 +38,8 @@ class BlockingConnection {
   core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
   /// Does nothing behind a pooler, where the setting would leak to other clients.
   core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
+  /// From now on, ask() prepares the statements that it is given often. Does nothing behind a pooler, where each may reach another session.
+  core::Result<void> cache_statements(std::chrono::milliseconds timeout);
   /// The SQLSTATE of the last statement that failed; empty: the connection did.
   const std::string& state() const { return state_; }
   bool is_broken() const;
@@ -50,6 +52,8 @@ class BlockingConnection {
   struct Impl;
   explicit BlockingConnection(std::unique_ptr<Impl> impl);
   using Deadline = std::chrono::steady_clock::time_point;
+  /// @return the name under which it is prepared; empty: it is not
+  core::Result<std::string> prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline);
   core::Result<void> receive(Deadline deadline, short events);
   core::Result<void> flush(Deadline deadline);
   /// Reads results until the statement has ended or has entered COPY mode.

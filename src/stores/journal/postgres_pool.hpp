@@ -14,7 +14,7 @@
 
 namespace flexi::stores::journal {
 
-/// The connections to the journal's primary server. They keep no session state, so they work through a transaction pooler.
+/// The connections to the journal's primary server. They rely on no session state, so they work through a transaction pooler.
 /// Lifetime/threads: any thread
 class ConnectionPool {
  public:
