@@ -110,10 +110,10 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
             def another():
                 client.post("/handle", json={"action": "do", "ack": "accepted", "via": "amqp", "do": next(numbers)})
                 told.always = (400, json.dumps({"message": "never " + "x" * next(numbers)}).encode(), {})
-                return out.exists() and out.read_text()
+                return out.exists() and "failed for good" in out.read_text()  # separate services also report their start
 
             eventually(another, "an alert comes", interval=0.5)
     finally:
         copy.terminate()
         copy.wait(20)
-    assert "failed for good" in json.loads(out.read_text().splitlines()[0])["text"]
+    assert any(json.loads(line)["text"].startswith("a message of do failed for good") for line in out.read_text().splitlines())
