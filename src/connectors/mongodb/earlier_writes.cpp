@@ -33,14 +33,11 @@ bool is_write_at(const Address& address, View operation) {
 
 /// @return their operation ids
 Result<std::set<std::string>> running_writes(Connection& connection, const Address& address) {
-  constexpr int kNotSupported = 115, kNotImplemented = 238, kAtlasError = 8000;
   std::set<std::string> ids;
   const auto reply = connection.run_on("admin", current_operations(connection.application()));
-  if (!reply) {
-    for (const int code : {codes::kUnauthorized, codes::kUnknownStage, kNotSupported, kNotImplemented, kAtlasError})
-      if (connection.code() == code) return ids;
-    return reply.error();
-  }
+  // Hosted and compatible servers refuse it with codes of their own. A server that is failing also refuses the next write.
+  if (!reply && connection.code() != 0) return ids;
+  if (!reply) return reply.error();
   for (const auto operation : reply.value().view()["cursor"]["firstBatch"].view().documents())
     if (is_write_at(address, operation)) ids.insert(id_bytes(operation["opid"]));
   return ids;
