@@ -12,7 +12,13 @@ flexi_library(flexi_apps
 target_compile_definitions(flexi_apps PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 
 # A library of its own, so that a new commit recompiles nothing else. The reflog changes whenever HEAD does.
-set(build_type $<IF:$<BOOL:${FLEXI_SANITIZE}>,sanitizer,$<IF:$<BOOL:${FLEXI_QUICK}>,quick,release>>)
+if(FLEXI_SANITIZE)
+  set(build_type sanitizer)
+elseif(FLEXI_QUICK)
+  set(build_type quick)
+else()
+  set(build_type release)
+endif()
 file(GLOB reflog ${CMAKE_SOURCE_DIR}/.git/logs/HEAD)
 add_custom_command(OUTPUT build_info.cpp DEPENDS ${reflog} ${CMAKE_SOURCE_DIR}/cmake/WriteBuildInfo.cmake VERBATIM
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DBUILD_TYPE=${build_type} -DOUTPUT=build_info.cpp -P ${CMAKE_SOURCE_DIR}/cmake/WriteBuildInfo.cmake)

@@ -161,7 +161,7 @@ export const texts = {
     words: "Words anywhere",
     name: "Name, exactly",
     severity: "Severity",
-    field: "Field, as user=ada",
+    field: "Field: user=ada",
     fields: "Fields",
     trace: "Trace id",
     range: "Time",
