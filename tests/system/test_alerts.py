@@ -2,12 +2,14 @@
 """Who is told when something goes wrong: once, and when it is over."""
 
 import json
+import re
 import subprocess
 
 import pytest
 from conftest import BINARY, clean_environment, embedded_only, eventually, run_cli
 from rabbitmq import reserved_port
 from scripted_service import Service
+from services import ON_SERVICES
 
 QUICK = {
     "FLEXI_ALERTS_AFTER": "0",
@@ -110,10 +112,13 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
             def another():
                 client.post("/handle", json={"action": "do", "ack": "accepted", "via": "amqp", "do": next(numbers)})
                 told.always = (400, json.dumps({"message": "never " + "x" * next(numbers)}).encode(), {})
-                return out.exists() and "failed for good" in out.read_text()  # separate services also report their start
+                return out.exists() and "failed for good" in out.read_text()
 
             eventually(another, "an alert comes", interval=0.5)
     finally:
         copy.terminate()
         copy.wait(20)
-    assert any(json.loads(line)["text"].startswith("a message of do failed for good") for line in out.read_text().splitlines())
+    alerts = [json.loads(line)["text"] for line in out.read_text().splitlines()]
+    if ON_SERVICES:  # they also report the servers and services that they have not reached yet
+        alerts = [text for text in alerts if not re.search(r"\b(rabbitmq|postgresql|mongodb): |(http|grpc|rpc)://127\.0\.0\.1:", text)]
+    assert alerts[0].startswith("a message of do failed for good")
