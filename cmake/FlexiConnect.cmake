@@ -17,6 +17,9 @@ else()
 endif()
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 set(FLEXI_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
+if(FLEXI_SANITIZE)
+  set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")  # instrumented code without optimisation is too slow for the system tests
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -87,10 +90,10 @@ if(NOT FLEXI_SANITIZE)
   target_link_libraries(flexi_allocator INTERFACE PkgConfig::JEMALLOC)
 endif()
 
-# A quick build compiles several sources of a target as one: what they have in common, Asio's templates above all, is read and compiled once.
+# A quick or sanitizer build compiles several sources of a target as one: what they have in common, Asio's templates above all, is read and compiled once.
 # So names in unnamed namespaces are told apart within a folder.
 function(flexi_compile_together target)
-  if(FLEXI_QUICK)
+  if(FLEXI_QUICK OR FLEXI_SANITIZE)
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
   endif()
 endfunction()
