@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What wants somebody's attention. severity page: now; ticket: today. docs/deployment/monitoring.md says what to do about each.
+# Alert rules. The severity page needs attention now, and ticket today. docs/deployment/monitoring.md says what to do about each.
 groups:
   - name: flexiconnect-messages
     rules:
@@ -10,13 +10,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} accepted messages are neither stored, dead-lettered, discarded, expired nor in flight"
-          action: "flexiconnect ledger names action and way; look for them with flexiconnect receipt"
+          action: "flexiconnect ledger shows the action and transport; look the messages up with flexiconnect receipt"
       - alert: LedgerIncomplete
         expr: max by (instance) (flexiconnect_ledger_not_asked) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} can't ask {{ $value }} parts: its ledger is incomplete"
+          summary: "{{ $labels.instance }} cannot query {{ $value }} components: its ledger is incomplete"
           action: "flexiconnect ledger names them (not_asked)"
       - alert: DeadLettersGrow
         expr: |
@@ -25,8 +25,8 @@ groups:
           or sum(increase(flexi_spool_dead_lettered_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "messages were given up on in the last 10 minutes"
-          action: "flexiconnect dlq list shows the reasons; mend, then flexiconnect dlq replay --all"
+          summary: "messages became dead letters in the last 10 minutes"
+          action: "flexiconnect dlq list shows the reasons; fix the cause, then run flexiconnect dlq replay --all"
       - alert: QueueGrows
         # One of RabbitMQ's queues is seen by several processes.
         expr: |
@@ -42,15 +42,15 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "nobody consumes {{ $labels.queue }}"
-          action: "see whether the listener runs and what its /readyz says"
+          summary: "{{ $labels.queue }} has no consumer"
+          action: "check that the listener is running, and its /readyz"
       - alert: MailsUnnoted
         expr: max by (instance) (flexi_smtp_unnoted) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} mails were sent and could not be noted: they may be sent twice"
-          action: "PostgreSQL can't be written by the mail service"
+          summary: "{{ $value }} mails were sent but could not be recorded: they may be sent twice"
+          action: "check that the mail service can write to PostgreSQL"
 
   - name: flexiconnect-flows
     rules:
@@ -90,21 +90,21 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "messages have waited {{ $value | humanizeDuration }} in {{ $labels.instance }}'s spool: RabbitMQ is away or refuses"
+          summary: "messages have waited {{ $value | humanizeDuration }} in {{ $labels.instance }}'s spool: RabbitMQ is unavailable or refuses them"
           action: "docs/deployment/rabbitmq.md, Outages; never remove that volume"
       - alert: SpoolRefuses
         expr: sum by (instance) (increase(flexi_spool_refused_total[5m])) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} answers 503: its spool is full, missing, or its disk refuses"
-          action: "room on the volume, or RabbitMQ back"
+          summary: "{{ $labels.instance }} answers 503: its spool is full, missing or not writable"
+          action: "free space on the volume, or restore RabbitMQ"
       - alert: SpoolOrphaned
         expr: max by (instance) (flexi_spool_orphans) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "spools of processes that died are adopted by nobody"
-          action: "the log says why; it is tried again every spool.adopt_interval"
+          summary: "spools of terminated processes have not been adopted"
+          action: "see the log; adoption is retried every spool.adopt_interval"
 
   - name: flexiconnect-processes
     rules:
@@ -126,35 +126,35 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "there is no process of {{ $labels.service }}"
-          action: "is it deployed, and does its name resolve?"
+          summary: "no process of {{ $labels.service }} is running"
+          action: "check that it is deployed and that its name resolves"
       - alert: NotReady
         expr: min by (service, instance) (flexi_ready) == 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.service }} at {{ $labels.instance }} is not ready"
-          action: "its /readyz says in words which part and why"
+          action: "its /readyz names the component and the reason"
       - alert: DiskRefuses
         expr: sum by (instance) (increase(flexi_database_failed_commits_total[5m])) > 0
         labels: {severity: page}
         annotations:
           summary: "the disk of {{ $labels.instance }} refuses writes"
-          action: "room on the volume of its data folder"
+          action: "free space on the volume of its data folder"
       - alert: MongoRefuses
         expr: sum by (instance) (rate(flexi_mongodb_failed_batches_total[5m])) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "MongoDB does not acknowledge what {{ $labels.instance }} writes"
-          action: "MongoDB's state, and the logger's /readyz"
+          summary: "MongoDB does not acknowledge the writes of {{ $labels.instance }}"
+          action: "check MongoDB, and the logger's /readyz"
       - alert: PostgresUnreachable
         expr: sum by (instance) (rate(flexi_postgres_connect_failures_total[5m])) > 0
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} can't connect to PostgreSQL"
-          action: "PostgreSQL's state, and the process's /readyz"
+          action: "check PostgreSQL, and the process's /readyz"
 
   - name: flexiconnect-callers
     rules:
@@ -169,24 +169,24 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "1 in 100 requests for {{ $labels.action }} takes more than {{ $value | humanizeDuration }}"
-          action: "flexiconnect status shows rates, ways and addresses"
+          action: "flexiconnect status shows rates, transports and addresses"
       - alert: CallersFail
         expr: flexi:http_errors:ratio > 0.01
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of all HTTP answers are 5xx"
-          action: "flexiconnect status: which way and service fails"
+          summary: "{{ $value | humanizePercentage }} of all HTTP responses are 5xx"
+          action: "flexiconnect status shows which transport and service fail"
       - alert: WayFails
         expr: sum by (action, way) (rate(flexi_way_errors_total[5m])) / sum by (action, way) (rate(flexi_way_duration_seconds_count[5m])) > 0.1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.action }} by {{ $labels.way }} fails for {{ $value | humanizePercentage }} of the calls"
-          action: "callers may be served by another way; flexiconnect status shows the addresses that are set aside"
+          summary: "{{ $labels.action }} over {{ $labels.way }} fails for {{ $value | humanizePercentage }} of the calls"
+          action: "requests may be falling back to another transport; flexiconnect status shows the ejected addresses"
       - alert: LoginsAreGuessed
         expr: sum(increase(flexi_lockout_delays_total[10m])) > 50
         labels: {severity: ticket}
         annotations:
-          summary: "log-ins fail often enough for waits to begin {{ $value }} times in 10 minutes"
+          summary: "repeated failed logins were throttled {{ $value }} times in 10 minutes"
           action: "the authentication service's log names accounts and addresses"

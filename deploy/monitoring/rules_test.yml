@@ -41,7 +41,7 @@ tests:
           - exp_labels: {severity: page, instance: "b:80"}
             exp_annotations:
               summary: "1 accepted messages are neither stored, dead-lettered, discarded, expired nor in flight"
-              action: "flexiconnect ledger names action and way; look for them with flexiconnect receipt"
+              action: "flexiconnect ledger shows the action and transport; look the messages up with flexiconnect receipt"
 
   - name: a message is a dead letter
     interval: 15s

@@ -85,7 +85,7 @@ class Destination {
   virtual std::uint64_t skipped_records() const { return 0; }
 
   /// As Source::probe().
-  virtual Result<std::string> probe() { return unimplemented("is not tried"); }
+  virtual Result<std::string> probe() { return unimplemented("is not tested"); }
 };
 
 }  // namespace flexi::core

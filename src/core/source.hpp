@@ -98,7 +98,7 @@ class Source {
   virtual bool redelivers() const = 0;
   /// Checks, within five seconds and without side effects, that the source is reachable.
   /// @return a short description, possibly empty; unimplemented if it cannot be checked
-  virtual Result<std::string> probe() { return unimplemented("is not tried"); }
+  virtual Result<std::string> probe() { return unimplemented("is not tested"); }
 };
 
 }  // namespace flexi::core

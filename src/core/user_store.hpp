@@ -26,7 +26,7 @@ enum class Restored { added, same };
 
 /// What a store says at the start where accounts share an e-mail, and of how many at most.
 inline constexpr std::string_view kSharedEmails =
-    "accounts share an e-mail: the one with the lowest id has its rights, another is found only where its own spelling is typed; give each an e-mail of its own";
+    "accounts share an e-mail address: the one with the lowest id has its rights, and the others are found only by their exact spelling; give each its own address";
 inline constexpr int kNamedAccounts = 50;
 
 /// Where accounts live. An e-mail is one account's whatever its case: another's is `conflict`; a missing user is `not_found`. Accounts that share

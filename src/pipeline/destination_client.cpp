@@ -185,7 +185,7 @@ class DestinationClient final : public core::Client {
     const auto reason = result ? std::nullopt : std::optional(result.error().message);
     if (reason == std::exchange(down_because_, reason)) return;
     if (reason) log_.warning("a destination is down", {{"destination", name_}, {"because", *reason}, {"detail", result.error().detail}});
-    else log_.info("a destination is back", {{"destination", name_}});
+    else log_.info("a destination has recovered", {{"destination", name_}});
   }
 
   void join() {

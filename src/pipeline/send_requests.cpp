@@ -201,7 +201,7 @@ void Sender::collect_failure(const Response& response) {
   for (const auto offset : response.offsets) fail(window_.at(offset), error, response.offsets.size() > 1 ? Fault::destination : fault, response.duration);
   const auto& item = window_.at(response.offsets.front());
   if (destination_ && item.outcome == Outcome::pending && item.failures->attempts == 1)
-    environment_.log.warning("message is tried again later",
+    environment_.log.warning("message will be retried",
                              {{"id", item.entry().id()},
                               {"action", destination_->identity.label},
                               {"reason", item.failures->reason},

@@ -252,7 +252,7 @@ void Sender::report_health(const core::Error* error) {
   if (former == failure_ || !destination_ || !destination_->ordered) return;
   const auto& name = destination_->identity.display;
   if (error) environment_.log.warning("a destination is down", {{"destination", name}, {"because", error->message}, {"detail", error->detail}});
-  else environment_.log.info("a destination is back", {{"destination", name}});
+  else environment_.log.info("a destination has recovered", {{"destination", name}});
 }
 
 }  // namespace flexi::pipeline

@@ -252,7 +252,7 @@ bool SourceReader::sleep(milliseconds time) {
 void SourceReader::report_connected() {
   failures_ = 0;
   std::lock_guard lock(mutex_);
-  if (!status_.reason.empty()) environment_.log.info("a source can be read again", {{"source", status_.source}, {"action", status_.action}});
+  if (!status_.reason.empty()) environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
   status_.state = SourceStatus::State::reading;
   status_.reason.clear();
 }

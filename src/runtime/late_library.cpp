@@ -16,7 +16,7 @@ bool LateLibrary::is_there() {
 void* LateLibrary::find(const char* function) {
   void* handle = is_there() ? handle_.load(std::memory_order_acquire) : nullptr;
   if (void* found = handle ? ::dlsym(handle, function) : nullptr) return found;
-  std::fprintf(stderr, "flexiconnect: %s\nInstall the package that this library belongs to, or flexiconnect's own once more.\n", ::dlerror());
+  std::fprintf(stderr, "flexiconnect: %s\nInstall the package of this library, or reinstall flexiconnect.\n", ::dlerror());
   std::_Exit(127);  // as the dynamic linker does
 }
 

@@ -43,7 +43,7 @@ bool RetentionGuard::may_remove(const std::function<core::Result<Removal>()>& co
 
 void RetentionGuard::announce(const Removal& removal) {
   const auto share = (removal.estimated ? "about " : "") + std::to_string(removal.going) + " of " + std::to_string(removal.there) + " " + options_.what;
-  log_.warning("retention will remove more than half of what is there",
+  log_.warning("retention will remove more than half of the stored data",
                {{"removes", share},
                 {"whose", list(removal.owners)},
                 {"begins_in", to_text(options_.notice)},
@@ -57,7 +57,7 @@ void RetentionGuard::removed(std::uint64_t entries, bool run_is_over) {
 
 void RetentionGuard::say() {
   if (unsaid_ == 0) return;
-  log_.info("retention has removed what was too old or too much", {{"removed", std::exchange(unsaid_, 0)}, {"what", options_.what}});
+  log_.info("retention has removed expired or excess data", {{"removed", std::exchange(unsaid_, 0)}, {"what", options_.what}});
   said_ = now_();
 }
 

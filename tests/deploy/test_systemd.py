@@ -145,7 +145,7 @@ def test_a_socket_that_nobody_serves_is_named(installed):
     installed.run("systemctl", "stop", "flexiconnect")
     installed.run("systemctl", "start", "flexiconnect.socket")
     assert installed.run("systemctl", "start", "flexiconnect", check=False).returncode != 0
-    assert "127.0.0.1:8099 was handed over" in installed.journal("-u", "flexiconnect")
+    assert "127.0.0.1:8099 was passed by socket activation" in installed.journal("-u", "flexiconnect")
     installed.run("systemctl", "stop", "flexiconnect.socket", "flexiconnect")
     installed.run("rm", "-r", "/run/systemd/system/flexiconnect.socket.d")
     installed.run("systemctl", "daemon-reload")

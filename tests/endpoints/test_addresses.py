@@ -15,12 +15,12 @@ from program import BINARY, clean_environment
         ("a.csv?delimeter=;", "-", "did you mean delimiter?"),
         ("file:a?skip=1", "-", "add format=csv"),
         ("a.csv?types=total", "-", "write COLUMN:TYPE"),
-        ("file:a", "file:./a", "is a source of the same action"),
+        ("file:a", "file:./a", "is also a source of this action"),
         ("*.csv", "all.csv", "would be read again"),
-        ("gopher://host/x", "-", "no messages come from there: a source begins with "),
-        ("-", "gopher://host/x", "messages can't go there: a destination begins with "),
-        ("file:a?folow=yes", "-", 'has no option "folow": there are '),
-        ("file:a", "file:a", "is a source of the same action"),
+        ("gopher://host/x", "-", "cannot be a source: a source begins with "),
+        ("-", "gopher://host/x", "cannot be a destination: a destination begins with "),
+        ("file:a?folow=yes", "-", 'has no option "folow": the options are '),
+        ("file:a", "file:a", "is also a source of this action"),
     ],
 )
 def test_is_refused(source, destination, said, tmp_path):

@@ -144,7 +144,7 @@ def test_one_that_is_too_large_holds_up_no_other(kafka, tmp_path):
     source = write_lines(tmp_path, ["x" * 2_000_000 if n == 10 else n for n in range(20)])
     with copying(tmp_path, source, kafka.destination("large")) as copy:
         eventually(lambda: len(kafka.read("large")) == 19, "the others have come")
-        eventually(lambda: "takes no message of this size" in copy.said(), "it says why one has not")
+        eventually(lambda: "does not accept a message of this size" in copy.said(), "it says why one has not")
 
 
 @on_a_real_one

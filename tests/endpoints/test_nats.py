@@ -120,7 +120,7 @@ def test_check_config_notices_a_subject_that_the_named_stream_lacks(nats, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("options", "warned"), [("", "loses messages where no stream"), ("?stream=none", "who is away misses messages"), ("?stream=ORDERS", None)]
+    ("options", "warned"), [("", "loses messages if no JetStream stream"), ("?stream=none", "disconnected subscribers miss messages"), ("?stream=ORDERS", None)]
 )
 def test_core_nats_is_warned_of(options, warned, tmp_path):
     (tmp_path / "flexiconnect.toml").write_text(f'[actions.orders]\nfrom = ["nats://localhost/orders{options}"]\nto = ["-"]\n')

@@ -116,9 +116,9 @@ def test_a_table_of_ones_own(server, tmp_path):
 @pytest.mark.parametrize(
     ("table", "made", "said"),
     [
-        ("missing", None, 'there is no such table. This would do: CREATE TABLE \\"missing\\" (id bigint GENERATED ALWAYS AS IDENTITY'),
-        ("bare", "CREATE TABLE bare (payload json)", 'This would do: ALTER TABLE \\"bare\\" ADD COLUMN \\"our_id\\" text UNIQUE'),
-        ("loose", "CREATE TABLE loose (message_id text, payload json)", 'This would do: CREATE UNIQUE INDEX ON \\"loose\\" (\\"message_id\\")'),
+        ("missing", None, 'there is no such table. To fix it: CREATE TABLE \\"missing\\" (id bigint GENERATED ALWAYS AS IDENTITY'),
+        ("bare", "CREATE TABLE bare (payload json)", 'To fix it: ALTER TABLE \\"bare\\" ADD COLUMN \\"our_id\\" text UNIQUE'),
+        ("loose", "CREATE TABLE loose (message_id text, payload json)", 'To fix it: CREATE UNIQUE INDEX ON \\"loose\\" (\\"message_id\\")'),
     ],
     ids=["table", "column", "index"],
 )
@@ -128,7 +128,7 @@ def test_says_what_a_table_lacks_and_waits_for_it(server, table, made, said, tmp
     (tmp_path / "in").write_text("1\n")
     with copying(tmp_path, f"file://{tmp_path}/in", server.destination(table) + ("?id=our_id" if table == "bare" else "")) as copy:
         eventually(lambda: said in copy.said(), "it says what would do")
-        advice = copy.said().split("This would do: ")[1].split('","')[0].split('"}')[0].replace("\\", "")
+        advice = copy.said().split("To fix it: ")[1].split('","')[0].split('"}')[0].replace("\\", "")
         server.run(advice.split(" (127.0.0.1")[0])
         assert copy.wait(60) == 0, copy.said()
     assert server.run(f"SELECT payload::text FROM {table}") == [("1",)]
@@ -137,7 +137,7 @@ def test_says_what_a_table_lacks_and_waits_for_it(server, table, made, said, tmp
 def test_a_refused_login_is_named(server, tmp_path):
     server.create("closed")
     with copying(tmp_path, server.source("closed").replace("secret", "wrong"), "-") as copy:
-        eventually(lambda: "the server refuses the login: look at user and password" in copy.said(), "it says so")
+        eventually(lambda: "the server refuses the login: check the user and password" in copy.said(), "it says so")
         assert "flexi-test-wrong" not in copy.said()
 
 
@@ -154,7 +154,7 @@ def test_check_config_tries_tables_files_and_schedules(server, tmp_path):
     assert there[:2] == ["tried is there", "in.jsonl is there"]
     assert "24 12 * is there, next at " in there[2]
     assert there[3:] == ["out.jsonl is there, as a new file"]
-    assert run.stderr.count("there is no such table. This would do: CREATE TABLE") == 2
+    assert run.stderr.count("there is no such table. To fix it: CREATE TABLE") == 2
     assert "none.jsonl can't be read: No such file or directory" in run.stderr
     assert "none/out.jsonl can't be written: No such file or directory" in run.stderr
 

@@ -142,7 +142,7 @@ def test_check_config_prints_what_is_missing(shop, pg_database, tmp_path):
     for _ in ("GRANT", "BYPASSRLS", "REPLICATION", "CREATE PUBLICATION"):
         code, said = check(url)
         assert code == 3, said
-        shop.sql(said.split("This would do: ")[1].splitlines()[0].split(" (PostgreSQL")[0])
+        shop.sql(said.split("To fix it: ")[1].splitlines()[0].split(" (PostgreSQL")[0])
     assert check(url)[0] == 0
     assert shop.slots() == []
     shop.sql("INSERT INTO orders VALUES (1, 'a')")

@@ -73,7 +73,7 @@ def test_messages_wait_for_a_missing_queue_or_exchange(vhost, channel, tmp_path,
 
 def test_an_unroutable_message_is_a_dead_letter(vhost, tmp_path):
     log = copied(tmp_path, write(tmp_path, b"1", b"2"), f"{vhost.url}?exchange=amq.topic&key=orders.new")
-    assert 'no queue takes messages with the key "orders.new": bind one to the exchange "amq.topic"' in log
+    assert 'no queue is bound for the key "orders.new": bind one to the exchange "amq.topic"' in log
     assert "2 failed" in log
 
 
@@ -86,7 +86,7 @@ def test_one_that_no_queue_takes_holds_up_no_other(vhost, channel, tmp_path):
         channel.basic_publish("amq.topic", "unknown" if number == 5 else "known", str(number).encode())
     with copying(tmp_path, f"{vhost.url}?queue=in", f"{vhost.url}?exchange=amq.direct") as copy:
         eventually(lambda: channel.queue_declare("orders", passive=True).method.message_count == 9, "the others have come")
-        eventually(lambda: 'no queue takes messages with the key "unknown"' in unquoted(copy), "and it is said why one has not")
+        eventually(lambda: 'no queue is bound for the key "unknown"' in unquoted(copy), "and it is said why one has not")
         copy.stop()
 
 
@@ -155,7 +155,7 @@ def test_while_rabbitmq_takes_nothing_messages_wait(own_rabbitmq, tmp_path):
     own_rabbitmq.server.disk_alarm(on=True)
     try:
         with copying(tmp_path, write(tmp_path, b"1", b"2", b"3"), f"{own_rabbitmq.url}?queue=orders") as copy:
-            eventually(lambda: "RabbitMQ takes no messages" in copy.said(), "it says why they wait")
+            eventually(lambda: "RabbitMQ is not accepting messages" in copy.said(), "it says why they wait")
             own_rabbitmq.server.disk_alarm(on=False)
             assert copy.wait(60) == 0, copy.said()
     finally:

@@ -78,7 +78,7 @@ def test_a_stream_is_deleted_while_it_is_read(server, tmp_path):
 def test_what_is_no_stream_is_said(server, tmp_path):
     server.client.set("text", "a text")
     with copying(tmp_path, server.source("text"), f"file://{tmp_path}/out.jsonl") as copy:
-        eventually(lambda: "is no stream: another kind of data has this name" in copy.said(), "it says so")
+        eventually(lambda: "is not a stream: the key holds another data type" in copy.said(), "it says so")
 
 
 def test_a_server_that_may_forget_is_told_of(server, tmp_path):
@@ -91,7 +91,7 @@ def test_a_server_that_may_forget_is_told_of(server, tmp_path):
 
     assert said().endswith("/orders is there\n")
     server.client.config_set("appendfsync", "everysec")
-    assert "is there, but it may lose the last moments when its machine dies: appendfsync is everysec, not always" in said()
+    assert "is there, but it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
     server.client.config_set("appendfsync", "always")
 
 

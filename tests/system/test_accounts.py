@@ -134,7 +134,7 @@ def test_guesses_must_wait_whichever_way_they_go(own):
     with own.at("/authenticate").client() as client:
         metrics = client.get("/metrics").text
     assert 'flexi_logins_total{result="locked"}' in metrics and "flexi_lockout_delays_total 1" in metrics
-    assert "failed logins: the next must wait" in own.log()
+    assert "repeated failed logins: further attempts are delayed" in own.log()
 
 
 PROXY = LOCKOUT | {"FLEXI_HTTP_TRUSTED_PROXIES": "127.0.0.0/8,::1", "FLEXI_AUTHENTICATION_LOCKOUT_FIRST_DELAY": "60s", "FLEXI_AUTHENTICATION_LOCKOUT_MAX_DELAY": "60s"}

@@ -76,7 +76,7 @@ def test_an_unknown_action_is_told_by_the_nearest(shared: Any) -> None:
     sent = run_cli("send", "lgo", "a=b", "--url", shared.url)
     assert sent.returncode == 1
     assert "unknown action (400)" in sent.stderr and "did you mean log?" in sent.stderr
-    assert "known are auth, log, mail" in run_cli("send", "telegram", "a=b", "--url", shared.url).stderr
+    assert "the actions are auth, log, mail" in run_cli("send", "telegram", "a=b", "--url", shared.url).stderr
 
 
 def test_times_in_filters(http: httpx.Client, unique: str) -> None:

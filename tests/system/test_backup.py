@@ -85,11 +85,19 @@ def test_a_backup_says_what_is_elsewhere(own, tmp_path):
     elsewhere = {"DSN": "host=127.0.0.1 port=1 user=me password=s3cret dbname=users", "MONGO_URI": "mongodb://me:s3cret@127.0.0.1:1"}
     both = run_cli("backup", tmp_path / "both.db", "--data-dir", own.data_dir, settings=elsewhere)
     assert ok(both) == f"saved to {tmp_path / 'both.db'}\n"
-    for words in ("in it: caught mails, the queue", "not in it: users", "export users", "pg_dump", "not in it: log entries", "export logs", "mongodump"):
+    for words in (
+        "included: caught mails, the queue",
+        "not included: users",
+        "export users",
+        "pg_dump",
+        "not included: log entries",
+        "export logs",
+        "mongodump",
+    ):
         assert words in both.stderr, both.stderr
     assert "s3cret" not in both.stderr
     one = run_cli("backup", tmp_path / "one.db", "--data-dir", own.data_dir, settings={"MONGO_URI": elsewhere["MONGO_URI"]})
-    assert ok(one) and "in it: users, " in one.stderr and "not in it: users" not in one.stderr
+    assert ok(one) and "included: users, " in one.stderr and "not included: users" not in one.stderr
     none = run_cli("backup", tmp_path / "none.db", "--data-dir", tmp_path / "nothing", settings=elsewhere)
     assert none.returncode == 1 and "pg_dump" in none.stderr and "mongodump" in none.stderr
     assert run_cli("backup", tmp_path / "all.db", "--data-dir", own.data_dir).stderr == ""

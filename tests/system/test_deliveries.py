@@ -238,7 +238,7 @@ def test_a_message_may_be_tried_beforehand(tmp_path):
     file.write_text(SHAPED.format(url="http://127.0.0.1:1/").replace("payload ->>", "paylod ->>"))
     wrong = run_cli("check-config", settings={"FLEXI_CONFIG": file})
     assert wrong.returncode == 1
-    assert "actions.orders: when is no SQL expression: no such column: paylod" in wrong.stderr + wrong.stdout
+    assert "actions.orders: when is not an SQL expression: no such column: paylod" in wrong.stderr + wrong.stdout
 
 
 TWO = """

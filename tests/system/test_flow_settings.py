@@ -39,11 +39,11 @@ def test_the_environment_replaces_named_entries(tmp_path):
         (action(to=[ERP, ERP | {"url": "file:other"}]), "must be unique"),
         (action(to=[ERP, {"url": "file:other", "renamed_from": "erp"}]), "only one owner"),
         (action(to=[ERP, "file:./out"]), "twice"),
-        (action(sources=["file:./out"], to=[ERP]), "a source of the same action"),
+        (action(sources=["file:./out"], to=[ERP]), "a source of this action"),
         (action(sources=["file:in", "file:./in"], to=[ERP]), "listed twice"),
         (action(to=[ERP], renamed_from="orders"), "still configured"),
         (action(to=[ERP], renamed_from="old") + action("sales", to=[ERP], renamed_from="old"), "only one can take over"),
-        (action(to=[ERP], retention=7), "must name its unit"),
+        (action(to=[ERP], retention=7), "must have a unit"),
     ],
 )
 def test_invalid_settings_are_refused(tmp_path, text, problem):

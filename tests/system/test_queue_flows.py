@@ -70,9 +70,9 @@ def test_lost_connections_during_an_outage_do_not_exhaust_the_delivery_limit(sta
     server = start(COPY, FLEXI_AMQP_DELIVERY_LIMIT="3")
     begin_outage(server, 500)
     for _ in range(5):
-        before = logged(server, "RabbitMQ can be used again")
+        before = logged(server, "RabbitMQ is available again")
         gate.cut()
-        until(lambda before=before: logged(server, "RabbitMQ can be used again") > before and server.http.get("/readyz").is_success, "it has reconnected")
+        until(lambda before=before: logged(server, "RabbitMQ is available again") > before and server.http.get("/readyz").is_success, "it has reconnected")
     expect_lines(end_outage(server), numbered(0, 500))
     server.expect_dead_letters(0)
 

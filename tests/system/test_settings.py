@@ -56,7 +56,7 @@ def test_a_number_without_its_unit_is_refused(tmp_path):
         "FLEXI_LOGS_RETENTION_MAX_BYTES": "500",
     }.items():
         done = run_cli("check-config", settings={name: value}, cwd=tmp_path)
-        assert (done.returncode, name in done.stderr, "must name its unit" in done.stderr) == (1, True, True), done
+        assert (done.returncode, name in done.stderr, "must have a unit" in done.stderr) == (1, True, True), done
 
 
 def test_the_manual_has_every_setting_as_it_is():

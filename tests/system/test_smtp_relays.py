@@ -202,7 +202,7 @@ def test_the_command_line_names_them(make_smtp, make_sending):
     with instance.client() as client:
         envelope(send(client, "shown", ["you@example.com", GONE["address"], LATER["address"]]), 202)
     shown = run_cli("receipt", "shown", "--url", instance.url).stdout
-    assert f"{GONE['address']} did not get it: {GONE['answer']}" in shown and f"{LATER['address']} waits: {LATER['answer']}" in shown
+    assert f"{GONE['address']} did not receive it: {GONE['answer']}" in shown and f"{LATER['address']} waits: {LATER['answer']}" in shown
 
 
 def test_one_person_gets_one_mail(make_smtp, make_sending):

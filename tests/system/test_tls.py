@@ -139,7 +139,7 @@ def test_a_new_certificate_is_served_without_a_restart(
         shutil.copy(file, files[name])
     eventually(lambda: served() == renewed["certificate"].read_text(), "the new one is served")
     pathlib.Path(files["key"]).write_text("broken")
-    eventually(lambda: served() and "can't be used, the ones before stay" in instance.log(), "a broken one is told of")
+    eventually(lambda: served() and "can't be used; the previous ones remain in use" in instance.log(), "a broken one is told of")
     assert served() == renewed["certificate"].read_text()
 
 
@@ -161,10 +161,10 @@ def wrong_files(authority: Authority, local: Files, case: str) -> "tuple[dict[st
         old = authority.sign("old", "DNS:localhost", days=-1)
         return tls(old), f"tls.certificate_file: {old['certificate']} expired on "
     if case == "swapped":
-        return tls({"certificate": local["key"], "key": local["certificate"]}), f"tls.certificate_file: {local['key']} is no PEM file of what it must hold"
+        return tls({"certificate": local["key"], "key": local["certificate"]}), f"tls.certificate_file: {local['key']} is not a PEM file of the required kind"
     if case == "alone":
-        return {"FLEXI_TLS_CERTIFICATE_FILE": local["certificate"]}, "tls.key_file: is missing: a certificate and its key go together"
-    return {"FLEXI_TLS_CLIENT_CA_FILE": authority.file("ca.pem")}, "tls.client_ca_file: wants certificate_file, too"
+        return {"FLEXI_TLS_CERTIFICATE_FILE": local["certificate"]}, "tls.key_file: is missing: a certificate and its key must be set together"
+    return {"FLEXI_TLS_CLIENT_CA_FILE": authority.file("ca.pem")}, "tls.client_ca_file: requires certificate_file"
 
 
 @pytest.mark.parametrize("case", ["missing", "mismatched", "expired", "swapped", "alone", "callers"])

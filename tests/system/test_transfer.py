@@ -124,9 +124,9 @@ def test_an_export_that_was_killed_goes_on(tmp_path):
         exporting.kill()
     assert exporting.wait() != 0 and not file.exists(), "killed in the middle"
     refused = run_cli("export", "all", file, "--from", folder)
-    assert refused.returncode == 1 and "is of another export" in refused.stderr
+    assert refused.returncode == 1 and "belongs to another export" in refused.stderr
     again = run_cli("export", "logs", file, "--from", folder)
-    assert f"exported {entries} log entries" in ok(again) and "going on behind" in again.stderr
+    assert f"exported {entries} log entries" in ok(again) and "resuming after" in again.stderr
     assert not partial.exists()
     ids = [line["id"] for line in lines_of(file) if line["type"] == "log"]
     assert len(ids) == len(set(ids)) == entries
@@ -177,4 +177,4 @@ def test_what_is_anothers_is_named_and_left_out(own, tmp_path, conflict, unique)
         ok(run_cli("import", other, "--to", folder))
         expected = f"log entry {unique}"
     refused = run_cli("import", file, "--to", folder)
-    assert refused.returncode == 1 and expected in refused.stderr and "1 of the file's are left out" in refused.stderr
+    assert refused.returncode == 1 and expected in refused.stderr and "1 in the file were skipped" in refused.stderr

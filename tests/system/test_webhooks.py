@@ -228,7 +228,7 @@ def test_an_action_gets_and_loses_the_path_without_a_restart(make_instance, tmp_
     [
         ({"hook": "github"}, "actions.orders.hook_secret_file: is required"),
         ({"hook": "githup"}, "actions.orders.hook: must be"),
-        ({"hook": "open", "hook_secret_file": "x"}, "wants to know who signs"),
+        ({"hook": "open", "hook_secret_file": "x"}, "requires a signature scheme"),
         ({"hook": "open", "protected": True}, "the action is protected"),
         ({"secret_file": "x"}, "`to` has none"),
         ({"hook": "github", "hook_secret_file": "/nowhere"}, "/nowhere"),

@@ -114,7 +114,7 @@ Result<Waiting> check_backup(const std::string& file) {
 }
 
 Result<void> park(drivers::sqlite::Database& database, const std::string& path, bool has_journal) {
-  constexpr std::string_view kReason = "parked when a backup was restored: it may have gone out since the backup was made";
+  constexpr std::string_view kReason = "parked when a backup was restored: it may have been delivered since the backup was made";
   FLEXI_TRY(queues::embedded::park_waiting(database, kReason, std::chrono::system_clock::now()));
   FLEXI_TRY(stores::sqlite::give_up_waiting_mails(database));
   return has_journal ? dead_letter_journal(database, path, kReason) : core::ok();
@@ -187,7 +187,7 @@ Result<std::vector<std::string>> restore(const std::string& data_directory, cons
       if (const auto count = cursor.counts.pending + cursor.counts.delayed; count > 0) waiting[cursor.identity.label] += count;
   FLEXI_TRY(auto directory, DataDirectory::open(data_directory));
   const auto database = directory.database_file();
-  if (fs::exists(database)) return core::conflict("the data folder " + data_directory + " holds data already: move it away first");
+  if (fs::exists(database)) return core::conflict("the data folder " + data_directory + " already contains data: move it elsewhere first");
   Queued queued = Queued::keep;
   if (!waiting.empty()) {
     FLEXI_TRY(queued, options.decide(waiting));

@@ -97,7 +97,7 @@ int bench(const Target& target, const BenchOptions& options) {
     auto envelope = envelope_of(request.url, std::move(answer).value());
     return envelope ? refused(envelope.value()) : report(envelope.error());
   }
-  if (!end) return report(core::unavailable("the race was cut: the server stopped, or the connection broke"));
+  if (!end) return report(core::unavailable("the comparison was interrupted: the server stopped, or the connection broke"));
   if (target.json) std::cout << json::serialize(*end) << "\n";
   else show_end(*end);
   return all_is_well(*end) ? exit_ok : exit_refused;

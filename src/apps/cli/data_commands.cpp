@@ -54,11 +54,11 @@ void tell_the_rest(const Settings& settings) {
   settings.each_elsewhere([](auto& database, stores::Kept kept) {
     for (auto [part, what, name] : {std::tuple(stores::kUsers, "users", "users"), {stores::kLogs, "logs", "log entries"}})
       if (kept & part)
-        std::cerr << "not in it: " << name << ", which are in " << database.kKind.product << ": `flexiconnect export " << what << " FILE`, or "
+        std::cerr << "not included: " << name << ", which are in " << database.kKind.product << ": `flexiconnect export " << what << " FILE`, or "
                   << database.kKind.dump << ", saves them\n";
   });
-  if (settings.has_shared_journal()) std::cerr << "not in it: the journal of flows, which is in PostgreSQL: pg_dump saves it\n";
-  if (settings.has_rabbitmq()) std::cerr << "not in it: messages that wait in RabbitMQ or its spool: let them run empty first\n";
+  if (settings.has_shared_journal()) std::cerr << "not included: the journal of flows, which is in PostgreSQL (use pg_dump)\n";
+  if (settings.has_rabbitmq()) std::cerr << "not included: messages in RabbitMQ or its spool (let them drain first)\n";
 }
 
 std::string counted(const Waiting& waiting) {
@@ -87,7 +87,7 @@ Result<Queued> decide(const Waiting& waiting, const std::string& queued) {
   if (queued == "park") return Queued::park;
   if (queued == "keep") return Queued::keep;
   if (::isatty(STDIN_FILENO)) return ask(waiting);
-  std::cerr << counted(waiting) << " and were kept. " << kTwice << "--queued park puts them among the failed messages instead, --queued keep says nothing.\n";
+  std::cerr << counted(waiting) << " and were kept. " << kTwice << "To make them dead letters instead, add --queued park; to silence this, add --queued keep.\n";
   return Queued::keep;
 }
 
@@ -105,7 +105,7 @@ int backup_data(const Settings& settings, const std::string& file) {
   }
   std::cout << "saved to " << file << std::endl;
   if (!(settings.elsewhere() & (stores::kUsers | stores::kLogs)) && !settings.has_rabbitmq() && !settings.has_shared_journal()) return exit_ok;
-  if (auto parts = parts_of_backup(file)) std::cerr << "in it: " << in_words(held(settings, parts.value())) << "\n";
+  if (auto parts = parts_of_backup(file)) std::cerr << "included: " << in_words(held(settings, parts.value())) << "\n";
   tell_the_rest(settings);
   return exit_ok;
 }
@@ -124,7 +124,7 @@ int restore_data(const Settings& settings, const std::string& file, const std::s
   line.reset();
   if (!restored) return refuse_with(restored.error());
   std::cout << "restored from " << file << std::endl;
-  for (auto& name : restored.value()) std::cerr << "a file without its database lay in the way and is now " << name << "\n";
+  for (auto& name : restored.value()) std::cerr << "a file without its database was in the way, and has been renamed to " << name << "\n";
   if (const auto journal = journal_of_backup(file); journal && journal.value()) std::cerr << restore_warnings(*journal.value());
   return exit_ok;
 }

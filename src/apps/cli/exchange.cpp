@@ -37,7 +37,7 @@ core::Result<Envelope> envelope_of(const std::string& url, HttpAnswer answer) {
   auto parsed = json::parse(envelope.answer.body, ec);
   const auto* object = ec ? nullptr : parsed.if_object();
   const auto* error = object ? object->if_contains("error") : nullptr;
-  if (!error || !error->is_bool() || !object->contains("message")) return core::internal(url + " answered something else than FlexiConnect does: is the address right?");
+  if (!error || !error->is_bool() || !object->contains("message")) return core::internal(url + " did not answer like a FlexiConnect server: check the address");
   envelope.body = std::move(parsed.as_object());
   return envelope;
 }

@@ -93,7 +93,7 @@ core::Result<HttpAnswer> perform(const HttpCall& request, Sink& sink) {
   curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &sink.answer.status);
   if (code == CURLE_OK || (code == CURLE_WRITE_ERROR && sink.streams())) return std::move(sink.answer);
   const bool stranger = std::string_view(message).find("certificate problem") != std::string_view::npos;
-  return core::unavailable(request.url + ": " + (*message ? message : curl_easy_strerror(code)) + (stranger ? ": name who signed it in FLEXI_TLS_CA_FILE" : ""));
+  return core::unavailable(request.url + ": " + (*message ? message : curl_easy_strerror(code)) + (stranger ? ": set FLEXI_TLS_CA_FILE to the certificate of its authority" : ""));
 }
 
 }  // namespace

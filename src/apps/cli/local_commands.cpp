@@ -59,7 +59,7 @@ core::awaitable<Result<void>> administer(authentication::UserAdministration& adm
     case What::disable: co_return tell("disabled", co_await administration.disable(options.email, context), options.json);
     case What::remove: co_return tell("deleted", co_await administration.remove(options.email, context), options.json);
     case What::reset_password:
-      co_return tell("password changed of", co_await administration.reset_password(options.email, std::move(password), context), options.json);
+      co_return tell("changed the password of", co_await administration.reset_password(options.email, std::move(password), context), options.json);
   }
   co_return core::internal("unknown users command");
 }
@@ -77,8 +77,8 @@ Result<DataDirectory> folder_of(const Settings& settings, const UsersOptions& op
   const auto looked_at = std::filesystem::absolute(settings.data_dir, ignored).lexically_normal().string();
   const auto alone = Settings::of({kAuthentication}).data_dir;
   std::string message = "there is no FlexiConnect data in " + looked_at + ": name the server's folder with --data-dir (or FLEXI_DATA_DIR)";
-  if (std::filesystem::exists(alone, ignored)) message += ", an authentication service alone keeps " + alone;
-  if (options.what == What::add) message += "; or make a new one with --create";
+  if (std::filesystem::exists(alone, ignored)) message += ", a separate authentication service stores " + alone;
+  if (options.what == What::add) message += "; or create one with --create";
   return core::not_found(message);
 }
 

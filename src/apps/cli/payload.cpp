@@ -65,7 +65,7 @@ core::Result<void> check_json(const std::string& name, const std::string& text) 
 }  // namespace
 
 core::Result<std::string> payload_of(SendOptions options) {
-  if (!options.payload.empty() && !options.fields.empty()) return core::invalid_argument("give the fields, or --payload with all of them, not both");
+  if (!options.payload.empty() && !options.fields.empty()) return core::invalid_argument("give either fields or --payload, not both");
   if (options.payload == "-") {
     FLEXI_TRY(options.payload, read_text("-"));
   }

@@ -25,12 +25,12 @@ void print_receipt(const json::object& data) {
   if (auto* left_out = data.if_contains("refused"))
     for (auto& element : left_out->as_array()) {
       const auto& one = element.as_object();
-      std::cout << "  " << printable(text(one, "address")) << (text(one, "waiting") == "true" ? " waits: " : " did not get it: ")
+      std::cout << "  " << printable(text(one, "address")) << (text(one, "waiting") == "true" ? " waits: " : " did not receive it: ")
                 << printable(text(one, "answer")) << "\n";
     }
   if (auto* hops = data.if_contains("hops"))
     for (auto& hop : hops->as_array()) std::cout << "  " << text(hop.as_object(), "time") << "  " << printable(text(hop.as_object(), "at")) << "\n";
-  if (auto* missing = data.if_contains("not_asked")) std::cerr << "flexiconnect: not all could be asked: " << json::serialize(*missing) << "\n";
+  if (auto* missing = data.if_contains("not_asked")) std::cerr << "flexiconnect: some services could not be queried: " << json::serialize(*missing) << "\n";
 }
 
 void print_ledger(const json::object& data) {
@@ -49,8 +49,8 @@ void print_ledger(const json::object& data) {
 
 int judge_ledger(const json::object& data) {
   if (auto& missing = data.at("not_asked").as_array(); !missing.empty())
-    std::cerr << "flexiconnect: not all could be asked: " << json::serialize(missing) << "\n";
-  if (data.at("moving").as_bool()) std::cerr << "flexiconnect: messages came and went while it was read\n";
+    std::cerr << "flexiconnect: some services could not be queried: " << json::serialize(missing) << "\n";
+  if (data.at("moving").as_bool()) std::cerr << "flexiconnect: the counts changed while they were being read\n";
   return data.at("adds_up").as_bool() || data.at("moving").as_bool() ? exit_ok : exit_refused;
 }
 

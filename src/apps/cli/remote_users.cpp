@@ -60,7 +60,7 @@ std::pair<const char*, HttpCall> call_of(const UsersOptions& options, const std:
     case What::reset_password:
       call.method = "POST", call.url += "/password";
       call.body = json::serialize(json::object{{"password", password}});
-      return {"password changed of", call};
+      return {"changed the password of", call};
     case What::add: {
       json::object user{{"email", options.email}, {"password", password}};
       if (!options.first_name.empty()) user["first_name"] = options.first_name;

@@ -27,7 +27,7 @@ void tell_nearest_action(const Target& target, const std::string& typed) {
   std::string all;
   for (auto& name : known) all += (all.empty() ? "" : ", ") + name;
   if (const auto* nearest = runtime::nearest_name(typed, known)) std::cerr << "flexiconnect: did you mean " << printable(*nearest) << "?\n";
-  else std::cerr << "flexiconnect: known are " << printable(all) << "\n";
+  else std::cerr << "flexiconnect: the actions are " << printable(all) << "\n";
 }
 
 int send_once(const Target& target, const HttpCall& request, const std::string& action, bool print) {
@@ -41,9 +41,9 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
   }
   // Whatever takes a message names it.
   if (!envelope.answer.headers.contains("x-flexi-id"))
-    return report(core::internal(target.url + " answered \"" + printable(envelope.message()) + "\" and took no message: is it a broker's address?"));
-  if (const auto& ignored = envelope.answer.headers["x-flexi-ignored"]; !ignored.empty())
-    std::cerr << "flexiconnect: nobody reads these fields: " << ignored << "\n";
+    return report(core::internal(target.url + " answered \"" + printable(envelope.message()) +
+                                 "\" without accepting the message: check that this is a broker's address"));
+  if (const auto& ignored = envelope.answer.headers["x-flexi-ignored"]; !ignored.empty()) std::cerr << "flexiconnect: ignored fields: " << ignored << "\n";
   if (const auto& remarks = envelope.answer.headers["x-flexi-remarks"]; !remarks.empty()) std::cerr << "flexiconnect: " << remarks << "\n";
   if (!print) return exit_ok;
   if (target.json) {

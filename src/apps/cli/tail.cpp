@@ -106,7 +106,7 @@ class Tail {
       listing_failed_ = std::move(listed);
       return false;
     }
-    if (begun_) std::cerr << "flexiconnect: connected again\n";
+    if (begun_) std::cerr << "flexiconnect: reconnected\n";
     return begun_ = streaming_ = true;
   }
   bool take(std::string_view line) {
@@ -155,7 +155,7 @@ class Tail {
         if (text(entry, "created_at") > begin_ && !seen_.contains(text(entry, "id"))) missed.push_back(std::move(entry));
       cursor = text(page.body, "next");
     } while (!cursor.empty() && missed.size() < kCaughtUp);
-    if (!cursor.empty()) std::cerr << "flexiconnect: older entries than the next " << missed.size() << " were missed: read them from /logs\n";
+    if (!cursor.empty()) std::cerr << "flexiconnect: entries before the next " << missed.size() << " were missed: read them from /logs\n";
     for (auto it = missed.rbegin(); it != missed.rend(); ++it)
       if (remember(*it)) print_entry(*it, target_.json);
     return page;

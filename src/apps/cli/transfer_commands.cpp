@@ -27,7 +27,7 @@ std::string counted(const ExportCounts& counts, Parts parts) {
 }
 
 core::awaitable<void> write_into(TransferStores stores, ExportWriter& file, Progress progress, std::optional<Result<ExportCounts>>& result) {
-  Notice notice = [](const std::string& why) { std::cerr << why << ": it begins anew\n"; };
+  Notice notice = [](const std::string& why) { std::cerr << why << ": starting from the beginning\n"; };
   result.emplace(co_await write_export(stores, file, std::move(progress), std::move(notice)));
 }
 
@@ -41,18 +41,18 @@ Result<void> run(const Settings& settings, const ExportOptions& options) {
   FLEXI_TRY(const auto places, find_places(settings, options.from, parts, "--from"));
   FLEXI_TRY(auto open, OpenPlaces::open(places, OpenPlaces::Missing::refuse));
   FLEXI_TRY(auto file, ExportWriter::open(options.file, {options.what, shown(places)}));
-  if (file->state().begun) std::cerr << "going on behind " << counted(file->state().counts, parts) << "\n";
+  if (file->state().begun) std::cerr << "resuming after " << counted(file->state().counts, parts) << "\n";
   std::optional<Result<ExportCounts>> result;
   {
     const ProgressLine line;
     open->process().shards.run(write_into(open->stores(), *file, line.progress(), result));
   }
   if (!*result) {
-    std::cerr << "what is done is kept in " << options.file << ".partial: the same command goes on from there\n";
+    std::cerr << "the progress is saved in " << options.file << ".partial: run the same command again to resume\n";
     return result->error();
   }
   std::cout << "exported " << counted(result->value(), parts) << " to " << options.file << "\n";
-  if (parts & stores::kUsers) std::cerr << "it holds password hashes: keep it like the database\n";
+  if (parts & stores::kUsers) std::cerr << "it contains password hashes: protect it like the database\n";
   return core::ok();
 }
 
@@ -85,17 +85,17 @@ Result<void> run(const Settings& settings, const ImportOptions& options) {
     open->process().shards.run(read_into(*file, open->stores(), {.hash_bytes = hash_bytes(places)}, line.progress(), open->process().log, result));
   }
   if (!*result) {
-    if (result->error().kind != core::ErrorKind::invalid_argument) std::cerr << "what is done stays: the same command goes on from there\n";
+    if (result->error().kind != core::ErrorKind::invalid_argument) std::cerr << "the progress is saved: run the same command again to resume\n";
     return result->error();
   }
   const auto& done = result->value();
   std::cout << "imported " << counted(done.added, parts) << " into " << shown(places) << "; there already: " << counted(done.there, parts) << "\n";
   for (auto& conflict : done.conflicting) std::cerr << conflict << "\n";
   tell(done.unusable, "can't log in until they get a new password (flexiconnect users reset-password)");
-  tell(done.too_long, "are left out: their passwords' hashes need more room than public.users has. Run schemas/postgres/optional/widen_password.sql, "
+  tell(done.too_long, "were skipped: their password hashes are too long for public.users. Run schemas/postgres/optional/widen_password.sql, "
                       "set authentication.wide_password_column = true, and import again");
   if (done.conflicts > 0)
-    return core::conflict(std::to_string(done.conflicts) + " of the file's are left out: what is there under their id or e-mail is another's");
+    return core::conflict(std::to_string(done.conflicts) + " in the file were skipped: a different record already has their id or e-mail address");
   if (done.too_long.count > 0) return core::invalid_argument("not all users were imported");
   return core::ok();
 }

@@ -123,13 +123,13 @@ core::awaitable<Result<Reply>> ReloadService::take() {
   Reply reply;
   reply.message = !actions ? "the actions are as they were" : "the actions are as the settings say";
   reply.data = to_json(difference, done.value());
-  process_.log.info("settings read again", {{"changes", reply.data}});
+  process_.log.info("settings reloaded", {{"changes", reply.data}});
   co_return reply;
 }
 
 core::awaitable<void> ReloadService::reload() {
   auto reply = co_await take();
-  if (!reply) process_.log.error("settings not taken", {{"because", reply.error().message}});
+  if (!reply) process_.log.error("settings not reloaded", {{"because", reply.error().message}});
 }
 
 }  // namespace flexi::apps

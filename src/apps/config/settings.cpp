@@ -48,9 +48,9 @@ void check_endpoints(runtime::Problems& problems, const std::string& key, const 
   std::set<core::Via> seen;
   for (auto& endpoint : endpoints) {
     const auto scheme = core::scheme_of(endpoint);
-    if (!scheme) problems.push_back({key, "\"" + runtime::without_login(endpoint) + "\" is no endpoint such as http://127.0.0.1:8083"});
+    if (!scheme) problems.push_back({key, "\"" + runtime::without_login(endpoint) + "\" is not an endpoint such as http://127.0.0.1:8083"});
     else if (auto checked = check_endpoint(endpoint, *scheme); !checked) problems.push_back({key, checked.error().message});
-    else if (!seen.insert(scheme->via).second) problems.push_back({key, "has two endpoints for " + std::string(core::to_string(scheme->via)) + ": give one name that has several addresses"});
+    else if (!seen.insert(scheme->via).second) problems.push_back({key, "has two endpoints for " + std::string(core::to_string(scheme->via)) + ": use one host name that resolves to several addresses"});
   }
 }
 
@@ -65,7 +65,7 @@ void check_addresses(runtime::Problems& problems, const Settings& settings) {
     const auto key = std::string(core::to_string(transport.via())) + ".listen";
     for (auto& [other, endpoint] : taken)
       if (endpoint.port() == own.port() && (endpoint.address() == own.address() || endpoint.address().is_unspecified() || own.address().is_unspecified()))
-        problems.push_back({key, listen + " is taken by " + other + ": give each listener its own port"});
+        problems.push_back({key, listen + " is already used by " + other + ": give each listener its own port"});
     taken.emplace_back(key, own);
   });
 }
@@ -84,9 +84,9 @@ void check_file(runtime::Problems& problems, const char* key, const std::string&
   // What reads such a file skips a first line that does not begin with dashes, and the certificate below it.
   const auto start = runtime::start_of_text(text);
   if (start.encoding != runtime::Encoding::utf8 || (start.mark_bytes > 0 && text.starts_with("\xEF\xBB\xBF-----")))
-    problems.push_back({key, file + " begins with a byte-order mark, or is UTF-16: save it as UTF-8 without a mark"});
+    problems.push_back({key, file + " begins with a byte-order mark, or is UTF-16: save it as UTF-8 without BOM"});
   else if (text.find(marker) == text.npos)
-    problems.push_back({key, file + " is no PEM file of what it must hold: there is no " + std::string(marker)});
+    problems.push_back({key, file + " is not a PEM file of the required kind: it has no " + std::string(marker)});
 }
 
 /// The settings that name the files of one end of TLS.
@@ -115,7 +115,7 @@ void find_servers_in_containers(Settings& settings, const RoleTraits& traits) {
 }
 
 std::string links_ignored(const std::vector<std::string>& links) {
-  std::string text = "is Kubernetes' own, of a service with that name, and no setting";
+  std::string text = "is set by Kubernetes for a service of that name, and is ignored";
   if (links.size() > 1) text += "; so are " + std::to_string(links.size() - 1) + " more";
   return text + " (enableServiceLinks: false leaves them out)";
 }
@@ -141,7 +141,7 @@ runtime::Problems PeerOptions::validate() const {
   for (auto& [name, endpoints] : services) check_endpoints(problems, std::string(name), endpoints);
   for (auto& name : order)
     if (auto via = core::via_from(name); !via || via == core::Via::automatic || via == core::Via::inproc || via == core::Via::amqp)
-      problems.push_back({"order", "\"" + name + "\" is no transport between processes, such as http, grpc, rpc"});
+      problems.push_back({"order", "\"" + name + "\" is not a transport between processes, such as http, grpc or rpc"});
   return problems;
 }
 
@@ -204,8 +204,8 @@ void Settings::describe(runtime::OptionVisitor& v) {
 runtime::Problems Settings::validate() const {
   auto problems = runtime::check_fields(*this);
   if (const auto wanted = missing_destination(); storage == "auto" && !wanted.empty())
-    problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or \"embedded\" keeps its data in data_dir"});
-  if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "wants a token: set admin_token_file"});
+    problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or set \"embedded\" to store its data in data_dir"});
+  if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "requires a token: set admin_token_file"});
   check_addresses(problems, *this);
   append_problems(problems, "peers", peers.validate());
   append_problems(problems, "tls", tls.validate());
@@ -216,9 +216,9 @@ runtime::Problems Settings::validate() const {
   append_problems(problems, "broker", broker.validate());
   // What the broker accepts and its own ways on refuse would become a dead letter.
   if (broker.max_payload_bytes > rpc_client.max_request_bytes)
-    problems.push_back({"broker.max_payload_bytes", "must be at most rpc_client.max_request_bytes: RPC could not carry what was accepted"});
+    problems.push_back({"broker.max_payload_bytes", "must be at most rpc_client.max_request_bytes, or RPC could not carry an accepted payload"});
   if (has_rabbitmq() && broker.max_payload_bytes > amqp.max_body_bytes)
-    problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes: RabbitMQ's messages could not carry what was accepted"});
+    problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes, or RabbitMQ could not carry an accepted payload"});
   append_problems(problems, "actions", services::broker::validate(actions));
   append_problems(problems, "actions", check_endpoints(actions, flows_use_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
   for (auto& [name, action] : actions) {
@@ -227,10 +227,10 @@ runtime::Problems Settings::validate() const {
     if (flows_use_rabbitmq() && 2 * action.hook_max_body_bytes > amqp.max_body_bytes) problems.push_back({path, "must be at most half of amqp.max_body_bytes"});
   }
   for (auto& name : added_actions())
-    if (actions.contains(name)) problems.push_back({"actions." + name, "is taken: an action of your own needs another name"});
+    if (actions.contains(name)) problems.push_back({"actions." + name, "is reserved: choose another name for the action"});
   if (!has_rabbitmq() && (traits_of(role).broker || traits_of(role).listener))
     for (auto& [name, action] : actions)
-      if (action.has_own_consumer()) problems.push_back({"actions." + name + ".url", "a consumer of your own wants RabbitMQ: set amqp.url"});
+      if (action.has_own_consumer()) problems.push_back({"actions." + name + ".url", "an external consumer requires RabbitMQ: set amqp.url"});
   append_problems(problems, "authentication", authentication.validate());
   each_database([&problems](auto& database) { database.validate(problems); });
   if (traits_of(role).runs(kAuthentication) && has_postgres()) append_problems(problems, "authentication", authentication.validate_for_contract_table());
@@ -242,7 +242,7 @@ runtime::Problems Settings::validate() const {
   append_problems(problems, "mailbox", mailbox.validate());
   append_problems(problems, "smtp", smtp.validate());
   append_problems(problems, "sent_mails", sent_mails.validate());
-  if (mail.delivery == "smtp" && !smtp.configured()) problems.push_back({"mail.delivery", "smtp wants a server: set smtp.host (MAIL_HOST)"});
+  if (mail.delivery == "smtp" && !smtp.configured()) problems.push_back({"mail.delivery", "smtp requires a server: set smtp.host (MAIL_HOST)"});
   append_problems(problems, "queue", queue.validate());
   append_problems(problems, "journal", journal.validate());
   append_problems(problems, "front_end", front_end.validate());

@@ -184,9 +184,9 @@ TEST(Settings, WordsAreReadInAnyCase) {
 
 TEST(Settings, AServiceAloneNamesWhatItLacks) {
   const auto of = [](Role role) { return problems_of(Settings::of(role).validate()); };
-  EXPECT_EQ(of(Role{"authentication"}), "storage: the authentication service alone has no database: name a PostgreSQL with postgres.dsn (DSN); or \"embedded\" keeps its data in data_dir\n");
-  EXPECT_EQ(of(Role{"logger"}), "storage: the logger service alone has no database: name a MongoDB with mongo.uri (MONGO_URI); or \"embedded\" keeps its data in data_dir\n");
-  EXPECT_EQ(of(Role{"mail"}), "storage: the mail service alone has no SMTP server: name one with smtp.host (MAIL_HOST); or \"embedded\" keeps its data in data_dir\n");
+  EXPECT_EQ(of(Role{"authentication"}), "storage: the authentication service alone has no database: name a PostgreSQL with postgres.dsn (DSN); or set \"embedded\" to store its data in data_dir\n");
+  EXPECT_EQ(of(Role{"logger"}), "storage: the logger service alone has no database: name a MongoDB with mongo.uri (MONGO_URI); or set \"embedded\" to store its data in data_dir\n");
+  EXPECT_EQ(of(Role{"mail"}), "storage: the mail service alone has no SMTP server: name one with smtp.host (MAIL_HOST); or set \"embedded\" to store its data in data_dir\n");
   EXPECT_NE(of(Role::listener).find("amqp.url: is missing"), std::string::npos);
   for (auto role : {Role::broker, Role::front_end, Role::all_in_one}) EXPECT_EQ(of(role), "");
   for (auto role : {Role{"logger"}, Role{"mail"}, Role::broker, Role::listener, Role::front_end})
@@ -250,7 +250,7 @@ TEST(Settings, NothingIsRemovedOrForgottenByANumberWhoseUnitIsMissing) {
     if (!has("retention") && !has("remember") && !has("keep_ids") && !has("ttl")) continue;
     found.insert(setting.key);
     Environment environment({{setting.env.c_str(), "30"}, {"FLEXI_ACTIONS_RESIZE_TO", "file:out"}});
-    EXPECT_NE(problems_of(load_settings(Role::all_in_one, "", {}).problems).find(setting.env + ": must name its unit: 30"), std::string::npos) << setting.key;
+    EXPECT_NE(problems_of(load_settings(Role::all_in_one, "", {}).problems).find(setting.env + ": must have a unit: 30"), std::string::npos) << setting.key;
   }
   EXPECT_EQ(found, (std::set<std::string>{"idempotency.ttl", "logs.retention_age", "logs.retention_max_bytes", "mailbox.remember_removed", "mailbox.retention_age", "mailbox.retention_max_bytes", "mongo.retention",
                                           "queue.keep_ids", "sent_mails.remember", "actions.resize.retention", "actions.resize.retention_max_bytes"}));
@@ -282,7 +282,7 @@ TEST(Settings, TwoListenersNeedTwoAddresses) {
   settings.http.listen = "127.0.0.1:9000";
   for (auto* listen : {"127.0.0.1:9000", "localhost:9000", "0.0.0.0:9000"}) {
     settings.grpc.listen = listen;
-    EXPECT_NE(problems_of(settings.validate()).find("grpc.listen: " + std::string(listen) + " is taken by http.listen"), std::string::npos) << listen;
+    EXPECT_NE(problems_of(settings.validate()).find("grpc.listen: " + std::string(listen) + " is already used by http.listen"), std::string::npos) << listen;
   }
   for (auto* listen : {"127.0.0.1:9001", "127.0.0.2:9000", ""}) {
     settings.grpc.listen = listen;
@@ -302,7 +302,7 @@ TEST(Settings, FilesThatAreNamedMustBeThere) {
   settings.admin_token_file = settings.grpc.key_file = "";
   EXPECT_EQ(problems_of(settings.check_files()), "smtp.ca_file: can't read /no/such/file\n");
   settings.smtp.ca_file = "/etc/passwd";
-  EXPECT_NE(problems_of(settings.check_files()).find("smtp.ca_file: /etc/passwd is no PEM file"), std::string::npos);
+  EXPECT_NE(problems_of(settings.check_files()).find("smtp.ca_file: /etc/passwd is not a PEM file"), std::string::npos);
   const auto marked = testing::TempDir() + "marked-" + std::to_string(::getpid()) + ".pem";
   std::ofstream(marked) << "\xEF\xBB\xBF-----BEGIN CERTIFICATE-----\n";
   settings.smtp.ca_file = marked;

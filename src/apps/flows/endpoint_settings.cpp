@@ -93,7 +93,7 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
     if (auto checked = check_entry(entry, action, buffer); !checked) problems.push_back({name + ".to", checked.error().message});
     else if (!used.insert(canonical_address(entry.url)).second)
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
-                                            " stands there twice, or is a source of the same action: its messages would go round and round"});
+                                            " is listed twice, or is also a source of this action, which would make its messages loop"});
     else if (mixes_tables(action, entry))
       problems.push_back(
           {name + ".to",
@@ -138,7 +138,7 @@ runtime::Problems check_endpoints(const services::broker::CustomActions& actions
   for (auto& [name, action] : actions) {
     if (auto shape = pipeline::Shape::make(action.when, action.shape); !shape) problems.push_back({name, shape.error().message});
     else if (action.has_own_consumer() && !(action.when + action.shape).empty())
-      problems.push_back({name, "when and shape have no say where a consumer of your own reads the queue"});
+      problems.push_back({name, "when and shape do not apply where an external consumer reads the queue"});
     check_addresses(problems, name, action, buffer);
   }
   return problems;

@@ -123,7 +123,7 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
     if (!parsed) return core::invalid_argument(address.secrets.hide(parsed.error().message));
     return nullptr;
   }
-  return endpoint.wrong("messages can't go there: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
+  return endpoint.wrong("cannot be a destination: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
 }
 
 bool is_own_service(const std::string& url) {
@@ -138,7 +138,7 @@ Result<OpenedSource> open_source(std::string_view url, std::string reader, bool 
   auto id_field = extract_option(endpoint, "id");
   FLEXI_TRY(extract_placement(endpoint));
   auto* connector = connector_of(endpoint);
-  if (!connector || !connector->source) return endpoint.wrong("no messages come from there: a source begins with " + schemes_with(&Connector::source));
+  if (!connector || !connector->source) return endpoint.wrong("cannot be a source: a source begins with " + schemes_with(&Connector::source));
   FLEXI_TRY(auto source, connector->source(endpoint));
   return OpenedSource{endpoint.name, std::move(id_field), std::move(source)};
 }

@@ -59,7 +59,7 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
   alerts::AlertPorts ports{.system = system_, .letters = letters, .fill = fill, .log = process_.log};
   for (auto& url : settings_.alerts.to) {
     if (url.starts_with(kMailto)) {
-      if (!mail) return core::invalid_argument("alerts.to: " + url + ": there is no mail service here");
+      if (!mail) return core::invalid_argument("alerts.to: " + url + ": this process has no mail service");
       auto write = [this, to = url.substr(kMailto.size())](const alerts::Alert& alert) {
         const auto text = alerts::sentence_of(alert, host_);
         return request_of(alert, std::string(core::actions::kMail), core::Mail{.from = {}, .to = to, .subject = text.substr(0, 200), .message = text});
@@ -93,7 +93,7 @@ runtime::Problems check_alerts(const alerts::AlertOptions& options) {
   runtime::Problems problems;
   for (auto& url : options.to) {
     if (url.starts_with(kMailto)) {
-      if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" names no mail address: mailto:you@example.com"});
+      if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
     } else if (is_own_service(url)) {
       problems.push_back({"to", "log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
     } else if (auto checked = check_destination(url); !checked) {

@@ -84,7 +84,7 @@ Tls::Protocol AllTransports::protocol_of(core::Via via) const {
 }
 
 Result<std::unique_ptr<core::Client>> AllTransports::connect(const std::string& endpoint, const Secrets& secrets, runtime::net::Trust trust) {
-  Result<std::unique_ptr<core::Client>> client = core::invalid_argument("an endpoint begins with one of " + core::list_schemes() + ", not \"" + endpoint + "\"");
+  Result<std::unique_ptr<core::Client>> client = core::invalid_argument("an endpoint must begin with one of " + core::list_schemes() + ", not \"" + endpoint + "\"");
   const auto scheme = core::scheme_of(endpoint);
   if (!scheme) return client;
   FLEXI_TRY(trust, trust_in(*scheme, std::move(trust)));

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 namespace {
 
 core::Error cant_use(const std::string& path, int code) {
-  return core::unavailable("can't use the data folder " + path + ": " + std::strerror(code) + " (set FLEXI_DATA_DIR to a folder that can be written)");
+  return core::unavailable("can't use the data folder " + path + ": " + std::strerror(code) + " (set FLEXI_DATA_DIR to a writable folder)");
 }
 
 core::Result<void> make_folder(const std::string& path) {
@@ -39,7 +39,7 @@ core::Result<DataDirectory> DataDirectory::open(const std::string& path) {
     const int code = errno;
     ::close(lock);
     if (code != EWOULDBLOCK) return cant_use(path, code);
-    return core::conflict("another FlexiConnect serves from the data folder " + path + ": stop it, or set FLEXI_DATA_DIR to another folder");
+    return core::conflict("another FlexiConnect process is using the data folder " + path + ": stop it, or set FLEXI_DATA_DIR to another folder");
   }
   return DataDirectory(path, lock);
 }

@@ -34,7 +34,7 @@ core::awaitable<void> end(std::shared_ptr<core::Client> client, core::StopOption
 }  // namespace
 
 Replicas::Replicas(const Settings& settings, AllTransports& transports, Process& process)
-    : settings_(settings), transports_(transports), scope_(process.shards.executor(0), "replicas", process.log), ending_(process.shards.executor(0), "replicas that left", process.log) {}
+    : settings_(settings), transports_(transports), scope_(process.shards.executor(0), "replicas", process.log), ending_(process.shards.executor(0), "departed replicas", process.log) {}
 
 Result<void> Replicas::open(const RoleTraits& role) {
   for (auto& [service, endpoints] : settings_.peers.services) {

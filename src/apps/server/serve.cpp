@@ -74,13 +74,13 @@ Result<void> check_handed_sockets(const std::vector<Listening>& listeners) {
     const auto address = runtime::net::to_authority(socket.endpoint);
     const auto serves = [&](const Listening& listener) { return listener.server->endpoint().ends_with("//" + address); };
     if (std::none_of(listeners.begin(), listeners.end(), serves))
-      return core::invalid_argument("a socket at " + address + " was handed over, and nothing here listens there: http.listen, or that of another transport, must name it");
+      return core::invalid_argument("a socket at " + address + " was passed by socket activation, but no listener has that address: set it in http.listen, or in another transport's listen");
   }
   return core::ok();
 }
 
 void tell_service_manager(Process& process, std::string_view state) {
-  if (auto told = runtime::notify(state, runtime::notify_socket()); !told) process.log.warning("the service manager was not told", {{"error", told.error().message}});
+  if (auto told = runtime::notify(state, runtime::notify_socket()); !told) process.log.warning("the service manager could not be notified", {{"error", told.error().message}});
 }
 
 /// Everything between "the storage is open" and "a signal came".
@@ -191,13 +191,13 @@ class Running {
   /// end at any time without a loss.
   core::awaitable<void> hurry(asio::signal_set& signals, StopTime& time, runtime::TaskScope& ingress) {
     co_await signals.async_wait(asio::use_awaitable);
-    process_.log.warning("stopping at once", {{"because", "there was a second signal"}});
+    process_.log.warning("stopping immediately", {{"because", "a second signal was received"}});
     time.end();
     for (auto& listener : listeners_)
       if (!listener.stopped) ingress.spawn(stop_listener(listener, time.left()));
     asio::steady_timer patience(process_.shards.executor(0), std::chrono::seconds(2));
     co_await patience.async_wait(asio::use_awaitable);
-    process_.log.error("ended without a clean stop");
+    process_.log.error("stopped without a clean shutdown");
     std::_Exit(cli::exit_refused);
   }
   /// A broker may reach a service only through the queue.
@@ -312,7 +312,7 @@ Result<void> run(const Settings& settings, ReloadService::Load load) {
   }
   const unsigned cores = std::clamp(std::thread::hardware_concurrency(), 1u, 64u);
   Process process(settings, settings.threads > 0 ? static_cast<unsigned>(settings.threads) : cores);
-  for (auto& warning : settings.warnings) process.log.warning("a setting may be meant otherwise", {{"setting", warning.path}, {"because", "it " + warning.message}});
+  for (auto& warning : settings.warnings) process.log.warning("a setting may be a mistake", {{"setting", warning.path}, {"because", "it " + warning.message}});
   asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM), hang_ups(process.shards.executor(0));
   // At a terminal it says that this has gone, and ends the process like any other.
   const bool at_terminal = ::isatty(STDIN_FILENO) || ::isatty(STDOUT_FILENO) || ::isatty(STDERR_FILENO);
@@ -335,7 +335,7 @@ Result<void> run(const Settings& settings, ReloadService::Load load) {
     std::cout << "FlexiConnect" << (role.command.empty() ? "" : "'s ") << role.command << " is ready at " << endpoint << std::endl;
     tell_service_manager(process, "READY=1\nSTATUS=Serving " + endpoint);
     process.shards.run(wait_for_end(signals, hang_ups, running.settings(), process.log));
-    tell_service_manager(process, "STOPPING=1\nSTATUS=Finishing what is under way");
+    tell_service_manager(process, "STOPPING=1\nSTATUS=Finishing requests in progress");
     process.log.info("stopping");
   }
   process.readiness.drain();

@@ -135,7 +135,7 @@ const std::vector<RoleTraits>& all_roles() {
 const RoleTraits& traits_of(Role role) {
   for (auto& traits : all_roles())
     if (traits.command == role.command) return traits;
-  throw std::invalid_argument("no role is called " + std::string(role.command));
+  throw std::invalid_argument("there is no role named " + std::string(role.command));
 }
 
 Result<void> Services::open(ServiceParts parts, const RoleTraits& role, core::DeadLetters* queue_letters, core::Handler& system) {

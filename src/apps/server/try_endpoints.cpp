@@ -26,7 +26,7 @@ using Found = Result<std::string>;
 /// Whether anybody listens at the address of a service.
 Found knock(const Endpoint& service, milliseconds patience) {
   const auto scheme = core::scheme_of(service.scheme + "://");
-  if (!scheme || service.hosts.empty()) return core::unimplemented(service.name + " can't be tried");
+  if (!scheme || service.hosts.empty()) return core::unimplemented(service.name + " can't be tested");
   FLEXI_TRY(const auto peer, runtime::net::parse_authority(service.hosts.front(), scheme->port));
   asio::io_context context;
   asio::ip::tcp::resolver resolver(context);

@@ -157,7 +157,7 @@ TEST_F(ExportFile, WhatWasChangedIsRefused) {
   put(changed);
   EXPECT_NE(read().find("checksum"), std::string::npos);
   put(whole + "{}\n");
-  EXPECT_NE(read().find("behind the end"), std::string::npos);
+  EXPECT_NE(read().find("after the closing line"), std::string::npos);
   const auto line = whole.find("{\"type\":\"log\"");
   put(whole.substr(0, line) + whole.substr(whole.find('\n', line) + 1));
   EXPECT_NE(read().find("counts"), std::string::npos);
@@ -167,14 +167,14 @@ TEST_F(ExportFile, WhatIsNoneIsRefused) {
   EXPECT_EQ(ExportReader::open(file_).error().kind, core::ErrorKind::not_found);
   for (auto* text : {"", "hello\n", "{}\n", "{\"type\":\"end\",\"users\":0,\"logs\":0,\"sha256\":\"\"}\n"}) {
     put(text);
-    EXPECT_NE(read().find("is not what `flexiconnect export` writes"), std::string::npos) << text;
+    EXPECT_NE(read().find("was not written by `flexiconnect export`"), std::string::npos) << text;
   }
   put("{\"type\":\"export\",\"version\":2,\"what\":\"all\",\"from\":\"x\"}\n");
   EXPECT_NE(read().find("a newer program wrote the file"), std::string::npos);
   put("{\"type\":\"export\",\"version\":1,\"what\":\"all\",\"from\":\"x\"}\n{\"type\":\"user\",\"id\":\"one\"}\n");
   EXPECT_NE(read().find("line 2: id"), std::string::npos) << read();
   put("{\"type\":\"export\",\"version\":1,\"what\":\"all\",\"from\":\"x\"}\n{\"type\":\"user\",}\n");
-  EXPECT_NE(read().find("line 2: it is no JSON object: column 16: a comma before } is one too many"), std::string::npos) << read();
+  EXPECT_NE(read().find("line 2: it is not a JSON object: column 16: a comma before } is one too many"), std::string::npos) << read();
 }
 
 TEST_F(ExportFile, ItGoesOnFromAnyByteAtWhichItWasCut) {

@@ -68,15 +68,15 @@ Result<core::Timestamp> required_time(const JsonObject& fields, std::string_view
 Result<ExportCounts> read_counts(const JsonObject& fields) {
   FLEXI_TRY(auto users, required_integer(fields, "users"));
   FLEXI_TRY(auto logs, required_integer(fields, "logs"));
-  if (users < 0 || logs < 0) return core::invalid_argument("counts can't be below 0");
+  if (users < 0 || logs < 0) return core::invalid_argument("counts must not be negative");
   return ExportCounts{static_cast<std::uint64_t>(users), static_cast<std::uint64_t>(logs)};
 }
 
 Result<ExportHeader> read_header(const JsonObject& fields) {
   FLEXI_TRY(auto version, required_integer(fields, "version"));
   if (version != kExportVersion)
-    return core::invalid_argument("version " + std::to_string(version) + " is not known here, " + std::to_string(kExportVersion) +
-                                  " is: a newer program wrote the file");
+    return core::invalid_argument("version " + std::to_string(version) + " is not supported, only " + std::to_string(kExportVersion) +
+                                  ": a newer program wrote the file");
   ExportHeader header;
   FLEXI_TRY(header.what, fields.required_string("what"));
   FLEXI_TRY(header.from, fields.required_string("from"));
@@ -124,7 +124,7 @@ Result<core::LogRecord> read_log(const JsonObject& fields) {
   record.hops = hops.value_or("");
   FLEXI_TRY(auto via, fields.required_string("via"));
   const auto known = core::via_from(via);
-  if (!known) return core::invalid_argument("via \"" + via + "\" is no way");
+  if (!known) return core::invalid_argument("via \"" + via + "\" is not a transport");
   record.via = *known;
   record.moved = true;
   return record;
@@ -144,7 +144,7 @@ Result<ExportLine> read_line(const JsonObject& fields) {
     FLEXI_TRY(auto header, read_header(fields));
     return ExportLine(std::move(header));
   }
-  if (type != "checkpoint" && type != "end") return core::invalid_argument("type \"" + type + "\" is not known");
+  if (type != "checkpoint" && type != "end") return core::invalid_argument("type \"" + type + "\" is unknown");
   FLEXI_TRY(auto counts, read_counts(fields));
   FLEXI_TRY(auto text, fields.required_string(type == "end" ? "sha256" : "cursor"));
   if (type == "end") return ExportLine(EndLine{counts, std::move(text)});
@@ -185,7 +185,7 @@ Result<ExportLine> parse_line(std::string_view line) {
   auto fields = JsonObject::parse(line);
   if (!fields) {
     const auto fault = runtime::json_fault(line);  // "line 1, column 5: …": which line it is knows who read it
-    return core::invalid_argument("it is no JSON object" + (fault.empty() ? "" : ": " + fault.substr(fault.find(' ', 5) + 1)));
+    return core::invalid_argument("it is not a JSON object" + (fault.empty() ? "" : ": " + fault.substr(fault.find(' ', 5) + 1)));
   }
   FLEXI_TRY(auto read, read_line(fields.value()));
   FLEXI_TRY(fields.value().nothing_unknown());

@@ -23,7 +23,7 @@ class FileExportReader final : public ExportReader {
     last_.clear();
     auto first = read();
     auto* header = first && first.value() ? std::get_if<ExportHeader>(&*first.value()) : nullptr;
-    if (!header) return core::invalid_argument(file_ + " is not what `flexiconnect export` writes" + (first ? "" : ": " + first.error().message));
+    if (!header) return core::invalid_argument(file_ + " was not written by `flexiconnect export`" + (first ? "" : ": " + first.error().message));
     header_ = std::move(*header);
     return core::ok();
   }
@@ -31,7 +31,7 @@ class FileExportReader final : public ExportReader {
   Result<std::optional<Entry>> next() override {
     for (;;) {
       FLEXI_TRY(auto line, read());
-      if (!line) return wrong(lines_->number() + 1, "the last line that every whole export has is missing: the file was cut short");
+      if (!line) return wrong(lines_->number() + 1, "the closing line is missing: the file is truncated");
       if (auto* record = std::get_if<core::LogRecord>(&*line)) {
         ++counts_.logs;
         return std::optional<Entry>(std::move(*record));
@@ -41,7 +41,7 @@ class FileExportReader final : public ExportReader {
         return std::optional<Entry>(std::move(*user));
       }
       if (auto* checkpoint = std::get_if<CheckpointLine>(&*line)) {
-        if (checkpoint->counts != counts_) return wrong(lines_->number(), "counts other users or log entries before it than there are");
+        if (checkpoint->counts != counts_) return wrong(lines_->number(), "its counts do not match the users and log entries before it");
       } else if (auto* end = std::get_if<EndLine>(&*line)) {
         FLEXI_TRY(check_end(*end));
         return std::optional<Entry>();
@@ -62,7 +62,7 @@ class FileExportReader final : public ExportReader {
     last_ = *line.value();
     auto parsed = parse_line(last_);
     const bool whole = !lines_->has_no_end() || (parsed && std::holds_alternative<EndLine>(parsed.value()));
-    if (!whole) return wrong(lines_->number(), "the line has no end: the file was cut short");
+    if (!whole) return wrong(lines_->number(), "the line is incomplete: the file is truncated");
     if (!parsed) return wrong(lines_->number(), parsed.error().message);
     return std::optional<ExportLine>(std::move(parsed.value()));
   }
@@ -73,7 +73,7 @@ class FileExportReader final : public ExportReader {
                                          " log entries, but there are " + std::to_string(counts_.users) + " and " + std::to_string(counts_.logs));
     if (end.sha256 != checksum_.hex()) return wrong(lines_->number(), "the checksum differs: the file was changed or damaged. Export it again");
     auto more = lines_->next();
-    if (!more || more.value()) return wrong(lines_->number(), "there is something behind the end");
+    if (!more || more.value()) return wrong(lines_->number(), "there is data after the closing line");
     return core::ok();
   }
 

@@ -114,7 +114,7 @@ class FileExportWriter final : public ExportWriter {
       if (first) {
         const auto* there = parsed ? std::get_if<ExportHeader>(&parsed.value()) : nullptr;
         if (there && (there->what != header_.what || there->from != header_.from))
-          return core::conflict(partial(file_) + " is of another export (" + there->what + " of " + there->from +
+          return core::conflict(partial(file_) + " belongs to another export (" + there->what + " of " + there->from +
                                 "): remove it, or choose another file");
         if (!there) break;
       }
@@ -171,7 +171,7 @@ Result<std::unique_ptr<ExportWriter>> ExportWriter::open(const std::string& file
   if (fd < 0) return core::unavailable("can't write " + partial + ": " + std::strerror(errno));
   auto writer = std::make_unique<FileExportWriter>(file, fd, header);
   // Some network file systems have no locks: there it is the user's to run one at a time.
-  if (::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return core::conflict("another process writes " + partial);
+  if (::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return core::conflict("another process is writing " + partial);
   ::fchmod(fd, 0600);
   FLEXI_TRY(writer->resume());
   return std::unique_ptr<ExportWriter>(std::move(writer));

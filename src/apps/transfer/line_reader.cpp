@@ -79,7 +79,7 @@ Result<bool> LineReader::read_more() {
   rest_ += bytes;
   rest_.erase(0, runtime::append_utf16(buffer_, rest_, start_->encoding));
   edited_ = true;
-  if (rest_.size() >= 4 || (at_end && !rest_.empty())) return core::invalid_argument("the file is UTF-16 up to here, and not behind it");
+  if (rest_.size() >= 4 || (at_end && !rest_.empty())) return core::invalid_argument("the file is UTF-16 only up to this line");
   return true;
 }
 

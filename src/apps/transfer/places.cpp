@@ -40,7 +40,7 @@ Result<Place> place_of(const Settings& settings, const std::string& name) {
     if (place.parts || !(is_named || name == kind.name)) return;
     if (is_named) database.url() = name;
     place.parts = kind.keeps & kAll;
-    if (database.url().empty()) shown = core::invalid_argument(name + " is none while " + std::string(kind.variables) + " is not set");
+    if (database.url().empty()) shown = core::invalid_argument(name + " is not available while " + std::string(kind.variables) + " is not set");
     else if (shown = database.shown(); shown && shown.value().empty()) shown = without_login(database.url());
   });
   FLEXI_TRY(place.shown, shown);
@@ -67,8 +67,8 @@ Result<void> check(const std::vector<Place>& places, Parts wanted, const std::st
     twice |= named & place.parts;
     named |= place.parts;
   }
-  if (twice) return core::invalid_argument(flag + " names two places for " + in_words(twice));
-  if (wanted & ~named) return core::invalid_argument(flag + " names no place for " + in_words(wanted & ~named));
+  if (twice) return core::invalid_argument(flag + " names two stores for " + in_words(twice));
+  if (wanted & ~named) return core::invalid_argument(flag + " names no store for " + in_words(wanted & ~named));
   return core::ok();
 }
 

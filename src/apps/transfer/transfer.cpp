@@ -74,8 +74,8 @@ awaitable<Result<std::string>> catch_up(TransferStores from, ExportWriter& file)
   core::LogQuery spanned{.since = state.span.oldest + kNext, .until = state.span.newest + kNext};
   auto there = co_await from.logs->count(std::move(spanned), a_call());
   if (!there && there.error().kind != core::ErrorKind::deadline_exceeded) co_return there.error();
-  if (!there) co_return std::string("counting the log entries to check it took too long");
-  if (there.value() > state.span.younger || state.counts.logs == 0) co_return std::string("log entries have come between those that it has");
+  if (!there) co_return std::string("counting the log entries for verification timed out");
+  if (there.value() > state.span.younger || state.counts.logs == 0) co_return std::string("log entries have been inserted among those already exported");
   // No checkpoint until all of them are in the file: cut short once more, it does this once more.
   core::LogQuery newer{.since = state.span.newest + kNext, .limit = kPage};
   AfterPage nothing = [](const std::string&) -> Result<void> { return core::ok(); };
@@ -92,7 +92,7 @@ bool was_usable(std::string_view hash) { return !hash.empty() && hash.front() !=
 std::string kind_of(std::string_view hash) {
   const auto end = hash.find('$', 1);
   constexpr std::size_t kLongestName = 24;
-  return end == hash.npos || end > kLongestName ? "no hash that is known here" : "a hash that begins with " + std::string(hash.substr(0, end + 1));
+  return end == hash.npos || end > kLongestName ? "an unsupported kind of hash" : "a hash that begins with " + std::string(hash.substr(0, end + 1));
 }
 
 /// Some entries of a file on their way into the stores, all at once: what a store commits together costs one commit.

@@ -201,7 +201,7 @@ TEST_F(Transfer, AnExportBeginsAnewWhereItCantGoOn) {
   late.created_at = record(1100).created_at;
   ASSERT_TRUE(wait(*from, from->stores().logs->append(late, a_call())));
   ASSERT_TRUE(save(*from, "late"));
-  EXPECT_EQ(told_, "log entries have come between those that it has");
+  EXPECT_EQ(told_, "log entries have been inserted among those already exported");
   ASSERT_TRUE(load(*to, "late"));
   auto moved = listed(*to), there = listed(*from);
   std::sort(moved.begin(), moved.end()), std::sort(there.begin(), there.end());  // two have the same time
@@ -226,11 +226,11 @@ TEST_F(Transfer, APartNeedsOnePlace) {
   EXPECT_EQ(said({"/a"}), "found");
   EXPECT_EQ(said({"/a", "host=x dbname=users", "mongodb://x"}), "found");
   EXPECT_EQ(said({"/a", "postgresql://x/users"}), "found") << "the folder has the rest";
-  EXPECT_EQ(said({"/a", "/b"}), "--to names two places for users");
-  EXPECT_EQ(said({"mongodb://x"}), "--to names no place for users");
-  EXPECT_EQ(said({"host=x"}), "--to names no place for log entries");
-  EXPECT_EQ(said({"host=x", "dbname=y", "/a"}), "--to names two places for users");
-  EXPECT_EQ(said({"mongodb"}), "mongodb is none while MONGO_URI (FLEXI_MONGO_URI) is not set");
+  EXPECT_EQ(said({"/a", "/b"}), "--to names two stores for users");
+  EXPECT_EQ(said({"mongodb://x"}), "--to names no store for users");
+  EXPECT_EQ(said({"host=x"}), "--to names no store for log entries");
+  EXPECT_EQ(said({"host=x", "dbname=y", "/a"}), "--to names two stores for users");
+  EXPECT_EQ(said({"mongodb"}), "mongodb is not available while MONGO_URI (FLEXI_MONGO_URI) is not set");
   auto none = find_places(Settings(), {"mongodb://x"}, stores::kUsers, "--to");
   EXPECT_EQ(none.error().message, "--to mongodb://x keeps log entries only");
 }

@@ -18,7 +18,7 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
   }));
   if (const auto problem = tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);
   for (const auto* text : {&address.queue, &address.exchange, &address.key})
-    if (text->size() > 255) return endpoint.wrong("queue, exchange and key have at most 255 bytes");
+    if (text->size() > 255) return endpoint.wrong("queue, exchange and key must have at most 255 bytes");
 
   auto& connection = address.connection;
   connection.tls_certificate_file = tls.files.certificate_file;

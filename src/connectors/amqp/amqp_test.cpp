@@ -26,7 +26,7 @@ TEST(AmqpConnector, SaysWhatAnAddressLacks) {
   EXPECT_THAT(source("amqp://host/orders"), HasSubstr("names no queue: write amqp://"));
   EXPECT_THAT(source("amqp://host?queue=a&prefetch=1001"), HasSubstr("option prefetch must be 1 to 1000"));
   EXPECT_THAT(source("amqp://host:x?queue=a"), HasSubstr("amqp://host:x"));
-  EXPECT_THAT(source("amqp://host?queue=a&ca_file=x"), HasSubstr("options of TLS"));
+  EXPECT_THAT(source("amqp://host?queue=a&ca_file=x"), HasSubstr("TLS options"));
   for (auto* url : {"amqp://host/orders", "amqp://host?queue=a&exchange=b", "amqp://host?queue=a&key=b"})
     EXPECT_THAT(destination(url), HasSubstr("must name a queue, or an exchange"));
 }

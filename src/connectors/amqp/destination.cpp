@@ -138,7 +138,7 @@ class ExchangeDestination final : public core::Destination {
       outgoing.stored = true;
       safe_body_bytes_ = std::max(safe_body_bytes_, outgoing.record.value_bytes().size());
     } else if (outcome == Outcome::unroutable && address_.queue.empty()) {
-      outgoing.reject(core::not_found(address_.name + ": no queue takes messages with the key \"" + std::string(routing_key(outgoing)) +
+      outgoing.reject(core::not_found(address_.name + ": no queue is bound for the key \"" + std::string(routing_key(outgoing)) +
                                       "\": bind one to the exchange \"" + address_.exchange + "\", and replay the message"));
     }
   }
@@ -180,7 +180,7 @@ class ExchangeDestination final : public core::Destination {
     const auto& refusal = confirms_.refusal();
     if (!refusal) return maybe_sent(core::unavailable(address_.name + ": the connection to RabbitMQ was lost"));
     if (refusal->code == AMQP_NOT_FOUND) return address_.missing();
-    if (refusal->code == AMQP_ACCESS_REFUSED) return core::permission_denied(address_.name + ": this user may not write there", refusal->text);
+    if (refusal->code == AMQP_ACCESS_REFUSED) return core::permission_denied(address_.name + ": this user has no write permission", refusal->text);
     if (refusal->code != AMQP_PRECONDITION_FAILED || published == 0)
       return maybe_sent(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + refusal->text));
 
@@ -197,7 +197,8 @@ class ExchangeDestination final : public core::Destination {
   bool is_blocked() { return !channel_.connection().blocked().empty(); }
 
   core::Error not_confirming() {
-    return core::unavailable(address_.name + (is_blocked() ? ": RabbitMQ takes no messages: " + channel_.connection().blocked() : " did not confirm in time"));
+    return core::unavailable(address_.name +
+                             (is_blocked() ? ": RabbitMQ is not accepting messages: " + channel_.connection().blocked() : " did not confirm in time"));
   }
 
   core::Error queue_full() const {

@@ -118,7 +118,7 @@ core::Result<amqp_basic_properties_t> PropertyEncoder::properties_of(const core:
   else properties.content_type = bytes_of(content_type_), properties._flags |= AMQP_BASIC_CONTENT_TYPE_FLAG;
 
   for (const auto& header : record.headers) {
-    if (header.name.size() > kMaxShortString) return core::invalid_argument("the name of an AMQP header has at most 255 bytes");
+    if (header.name.size() > kMaxShortString) return core::invalid_argument("the name of an AMQP header must have at most 255 bytes");
     if (!set_property(properties, header)) add_header(header);
   }
   if (view_of(properties.message_id) != outgoing.id) {

@@ -68,7 +68,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
       FLEXI_TRY(reply, consume(amqp_empty_table));
     }
     // Every consumer of a stream gets all of it, so only the first member of a cluster reads it.
-    if (stream_ && !reply.refused() && intake_.member() == core::Intake::Member::additional) return core::unimplemented("a stream has one reader");
+    if (stream_ && !reply.refused() && intake_.member() == core::Intake::Member::additional) return core::unimplemented("a stream can have only one reader");
     if (reply.code == AMQP_NOT_FOUND) return address_.missing();
     if (reply.code == AMQP_ACCESS_REFUSED)
       return core::permission_denied(address_.name + ": this user may not read the queue, or it has an exclusive consumer", reply.text);

@@ -98,15 +98,16 @@ Result<Schedule> Schedule::parse(std::string_view text, const std::string& zone)
   Schedule schedule;
   if (zone.empty()) schedule.zone_->zone = cctz::local_time_zone();
   else if (!cctz::load_time_zone(zone, &schedule.zone_->zone))
-    return core::invalid_argument("there is no time zone \"" + zone + "\" here: write it as Europe/Berlin, and install the package tzdata where it is missing");
+    return core::invalid_argument("the time zone \"" + zone + "\" is unknown: write it like Europe/Berlin, and check that the package tzdata is installed");
   text = runtime::trimmed(text);
   for (auto& [nickname, meaning] : kNicknames)
     if (runtime::in_lower_case(text) == nickname) text = meaning;
   auto fields = split(text, " \t");
   std::erase(fields, std::string_view());
   if (fields.size() != std::size(kFields))
-    return core::invalid_argument("wants five fields, minute, hour, day, month and day of the week, as cron:0 7 * * 1-5, or one of @yearly, @monthly, @weekly, "
-                                  "@daily, @hourly");
+    return core::invalid_argument(
+        "requires five fields (minute, hour, day, month, day of the week), as in cron:0 7 * * 1-5, or one of @yearly, @monthly, @weekly, "
+        "@daily, @hourly");
   FLEXI_TRY(read_field(kFields[0], fields[0], schedule.minutes_));
   FLEXI_TRY(read_field(kFields[1], fields[1], schedule.hours_));
   FLEXI_TRY(read_field(kFields[2], fields[2], schedule.days_));
@@ -115,7 +116,7 @@ Result<Schedule> Schedule::parse(std::string_view text, const std::string& zone)
   if (schedule.weekdays_.test(7)) schedule.weekdays_.set(0);
   schedule.any_time_ = fields[0].starts_with('*') || fields[1].starts_with('*');
   schedule.any_day_ = fields[2].starts_with('*') || fields[4].starts_with('*');
-  if (!schedule.next_minute(0)) return core::invalid_argument("never comes: there is no such day");
+  if (!schedule.next_minute(0)) return core::invalid_argument("never fires: there is no such day");
   return Result<Schedule>(std::move(schedule));
 }
 

@@ -54,11 +54,11 @@ TEST(Schedule, NamesWhatIsWrong) {
   const auto said = [](const char* schedule, const char* zone = "UTC") { return Schedule::parse(schedule, zone).error().message; };
   EXPECT_EQ(said("0 25 * * *"), "the hour \"25\" must be 0 to 23, with - , * and /");
   EXPECT_EQ(said("0 0 * Foo *"), "the month \"Foo\" must be 1 to 12, or jan to dec, with - , * and /");
-  EXPECT_EQ(said("0 0 31 2 *"), "never comes: there is no such day");
-  EXPECT_TRUE(said("0 7 * *").starts_with("wants five fields"));
+  EXPECT_EQ(said("0 0 31 2 *"), "never fires: there is no such day");
+  EXPECT_TRUE(said("0 7 * *").starts_with("requires five fields"));
   for (auto* wrong : {"0 0 0 * *", "5-1 0 * * *", "*/0 * * * *", "1, * * * *", ",1 * * * *", "1-2-3 * * * *", "@reboot", "", "-1 * * * *"})
     EXPECT_FALSE(Schedule::parse(wrong, "UTC")) << wrong;
-  EXPECT_TRUE(said("@daily", "Europe/Bonn").starts_with("there is no time zone \"Europe/Bonn\" here"));
+  EXPECT_TRUE(said("@daily", "Europe/Bonn").starts_with("the time zone \"Europe/Bonn\" is unknown"));
 }
 
 }  // namespace

@@ -46,12 +46,12 @@ std::string CsvWriter::header() {
 
 Result<void> CsvWriter::append(std::string& out, std::string_view json) {
   thread_local runtime::JsonMembers parser;
-  if (!parser.parse(json)) return core::invalid_argument("a row of a table is made of a JSON object, and this is none");
+  if (!parser.parse(json)) return core::invalid_argument("a message for a table must be a JSON object");
   const auto& members = parser.members();
   if (names.empty())
     for (const auto& member : members)
       if (std::ranges::find(names, member.name) == names.end()) names.emplace_back(member.name);
-  if (names.empty()) return core::invalid_argument("a row of a table needs at least one field");
+  if (names.empty()) return core::invalid_argument("a message for a table must have at least one field");
 
   std::vector<const runtime::JsonMember*> cells(names.size());
   for (std::size_t i = 0; i < members.size(); ++i) {

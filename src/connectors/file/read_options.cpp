@@ -24,7 +24,7 @@ void ReadOptions::describe(runtime::OptionVisitor& v) {
 
 core::Result<void> ReadOptions::check() const {
   if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
-    return core::invalid_argument("the charset " + charset + " is not known: there are iso-8859-1, windows-1252 and the like; UTF-8 and UTF-16 need no name");
+    return core::invalid_argument("the charset " + charset + " is unknown: use a name such as iso-8859-1 or windows-1252; UTF-8 and UTF-16 are detected");
   FLEXI_TRY(parse_delimiter(delimiter));
   FLEXI_TRY(parse_cell_types(types));
   const bool has_csv_options = !(delimiter + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header || !quotes || skip >= 0;

@@ -185,7 +185,7 @@ core::Error Client::error_of(rd_kafka_resp_err_t code) const {
     case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION: return core::invalid_argument(name + ": the topic name is not valid", detail);
     case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
-      return core::invalid_argument(name + " takes no message of this size: see the topic's max.message.bytes", detail);
+      return core::invalid_argument(name + " does not accept a message of this size: see the topic's max.message.bytes", detail);
     case RD_KAFKA_RESP_ERR_INVALID_RECORD: return core::invalid_argument(name + " refuses the message: a compacted topic requires a key", detail);
     case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP: return core::unavailable(name + " refuses the current time as a timestamp: check the clocks", detail);
     default: return events_->login_refused ? error_of(RD_KAFKA_RESP_ERR__AUTHENTICATION) : core::unavailable(name + " does not answer", detail);

@@ -118,7 +118,7 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   DestinationOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(to, options));
-  if (mosquitto_pub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS) return to.wrong("names no single topic: + and # are for sources");
+  if (mosquitto_pub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS) return to.wrong("must name a single topic: + and # are only for sources");
   return std::unique_ptr<core::Destination>(std::make_unique<MqttDestination>(std::move(server), options.retain));
 }
 

@@ -22,11 +22,11 @@ TEST(MqttEndpoint, SaysWhatIsWrongWithAnAddress) {
   EXPECT_EQ(refusal_of_source("mqtt://localhost/sensors/+/#"), "");
   EXPECT_EQ(refusal_of_source("mqtt://localhost/$share/us/sensors/#?version=3.1.1"), "");
   EXPECT_EQ(refusal_of_source("mqtt://localhost"), "mqtt://localhost: names no topic: write mqtt://localhost:1883/sensors/kitchen");
-  EXPECT_NE(refusal_of_source("mqtt://localhost/a#/b").find("is no topic filter"), std::string::npos);
+  EXPECT_NE(refusal_of_source("mqtt://localhost/a#/b").find("is not a topic filter"), std::string::npos);
   EXPECT_NE(refusal_of_source("mqtt://localhost/a?client_id=").find("client_id is empty"), std::string::npos);
   EXPECT_NE(refusal_of_source("mqtt://localhost/a?version=4").find("version"), std::string::npos);
   EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/kitchen?retain=yes"), "");
-  EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/#"), "mqtt://localhost/sensors/#: names no single topic: + and # are for sources");
+  EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/#"), "mqtt://localhost/sensors/#: must name a single topic: + and # are only for sources");
 }
 
 std::string encoded(std::initializer_list<core::Header> headers) {

@@ -27,7 +27,7 @@ core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOp
                 .tls = options.tls.files};
   for (auto& host : server.hosts)
     if (auto authority = runtime::net::parse_authority(host, kPort); !authority) return endpoint.wrong(authority.error().message);
-  if (!libmosquitto.is_there()) return core::unimplemented(endpoint.name + " wants the library mosquitto: install libmosquitto1");
+  if (!libmosquitto.is_there()) return core::unimplemented(endpoint.name + " requires the mosquitto library: install libmosquitto1");
   return server;
 }
 

@@ -146,7 +146,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   FLEXI_TRY(auto server, server_of(from, options));
   if (server.client_id.empty()) return from.wrong("option client_id is empty: the server needs it to resume the session");
   if (mosquitto_sub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS)
-    return from.wrong("is no topic filter: + stands for one level, as in sensors/+/kitchen, and # at the end for all that follow");
+    return from.wrong("is not a topic filter: + matches one level, as in sensors/+/kitchen, and a final # matches all remaining levels");
   return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(std::move(server), std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
 }
 

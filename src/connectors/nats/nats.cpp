@@ -9,8 +9,8 @@ namespace {
 
 std::string warning(const drivers::Endpoint& endpoint) {
   const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) { return option.first == "stream"; });
-  if (stream == endpoint.options.end()) return "loses messages where no stream of JetStream has the subject: name the stream, ?stream=NAME, and it never does";
-  return stream->second == "none" ? "is core NATS: who is away misses messages" : "";
+  if (stream == endpoint.options.end()) return "loses messages if no JetStream stream has the subject: to require one, add ?stream=NAME";
+  return stream->second == "none" ? "is core NATS: disconnected subscribers miss messages" : "";
 }
 
 std::string describe_sequence(const std::string& checkpoint) {

@@ -28,7 +28,7 @@ TEST(NatsEndpoint, WantsASubject) {
 TEST(NatsEndpoint, OnlyASourceHasAPattern) {
   for (auto* url : {"nats://one/orders.*", "nats://one/orders.>"}) {
     EXPECT_EQ(problem(make_source, url), "") << url;
-    EXPECT_EQ(problem(make_destination, url), std::string(url) + ": is a pattern: messages go to one subject, without * and >");
+    EXPECT_EQ(problem(make_destination, url), std::string(url) + ": is a pattern: a destination must be one subject, without * and >");
   }
 }
 

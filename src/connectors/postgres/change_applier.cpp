@@ -110,7 +110,7 @@ Result<pg::Rows> ChangeApplier::execute(const Mirror& mirror, const Target& targ
   if (state == "42P10") {
     std::string columns;
     for (const auto* column : target.key) columns += (columns.empty() ? "" : ", ") + pg::quoted_name(column->name);
-    error.message = "nothing keeps the changes' key unique. This would do: CREATE UNIQUE INDEX ON " + table + " (" + columns + ")";
+    error.message = "no unique index covers the changes' key. To fix it: CREATE UNIQUE INDEX ON " + table + " (" + columns + ")";
   }
   return rows;
 }

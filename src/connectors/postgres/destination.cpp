@@ -85,7 +85,7 @@ class TableDestination final : public core::Destination {
   Result<void> load_cursor(std::string_view writer) {
     if (!inserter_->target().needs_cursor() || (cursor_ && cursor_->writer() == writer)) return core::ok();
     if (writer.empty())
-      return core::unavailable(address_.name + ": without a journal, the table needs ?upsert= or a column for the messages' ids. This would do: ALTER TABLE " +
+      return core::unavailable(address_.name + ": without a journal, the table needs ?upsert= or a column for message ids. To fix it: ALTER TABLE " +
                                address_.table + " ADD COLUMN \"message_id\" text UNIQUE");
     auto cursor = CursorRow::load(table_, writer);
     if (!cursor) return about(address_, std::move(cursor).error());

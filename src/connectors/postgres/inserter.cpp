@@ -152,8 +152,8 @@ core::Error Inserter::explain(core::Error error) {
   std::string unique = target_.key.empty() && target_.id ? quoted_name(target_.id->name) : "";
   for (const auto* column : target_.key) unique += (unique.empty() ? "" : ", ") + quoted_name(column->name);
   if (sqlstate_ == "42P10")
-    error.message = std::string(target_.key.empty() ? "nothing keeps the messages' ids unique" : "nothing keeps the upsert key unique") +
-                    ". This would do: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
+    error.message = std::string(target_.key.empty() ? "no unique index covers the message ids" : "no unique index covers the upsert key") +
+                    ". To fix it: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
   else if (sqlstate_ == "42501")
     error.message =
         "the role lacks a privilege: it needs INSERT" +

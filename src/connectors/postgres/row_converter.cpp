@@ -69,7 +69,7 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
     if (target.id && (!holds_ids(*target.id) || std::ranges::count(target.key, target.id) > 0)) target.id = nullptr;
     return target;
   }
-  const auto name = pg::quoted_name(options.id), alter = ". This would do: ALTER TABLE " + address.table;
+  const auto name = pg::quoted_name(options.id), alter = ". To fix it: ALTER TABLE " + address.table;
   if (!target.id && options.id != WriteOptions::kDefaultId && options.id != WriteOptions::kNoId)
     return refuse("the table has no column for the messages' ids" + alter + " ADD COLUMN " + name + " text UNIQUE");
   if (target.id && !holds_ids(*target.id))

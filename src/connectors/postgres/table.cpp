@@ -35,10 +35,10 @@ FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation
 std::string meaning_of(const std::string& state, const std::map<std::string, std::string>& keywords) {
   if (state == "3D000") return "there is no database \"" + keywords.at("dbname") + "\"";
   if (keywords.contains("replication") && (state == "42501" || state == "28000"))
-    return "the server refuses a replication connection. This would do: ALTER ROLE " +
+    return "the server refuses a replication connection. To fix it: ALTER ROLE " +
            (keywords.contains("user") ? quoted_name(keywords.at("user")) : "CURRENT_USER") + " REPLICATION";
   if (state == "42501") return "the user may not connect to this database";
-  if (state.starts_with("28")) return "the server refuses the login: look at user and password";
+  if (state.starts_with("28")) return "the server refuses the login: check the user and password";
   return {};
 }
 
@@ -129,7 +129,7 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
   }
   const auto& rows = found.value();
   if (rows.size() == 0)
-    return core::not_found(address.name + ": there is no such table. This would do: CREATE TABLE " + address.table +
+    return core::not_found(address.name + ": there is no such table. To fix it: CREATE TABLE " + address.table +
                            " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
   oid = rows.integer(0, 0);
   kind = rows.text(0, 1).front();

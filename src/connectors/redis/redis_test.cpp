@@ -21,10 +21,10 @@ TEST(RedisEndpoint, SaysWhatIsWrongWithAnAddress) {
   EXPECT_EQ(refusal("redis:///orders"), "");
   EXPECT_EQ(refusal("redis://cache"), "redis://cache: names no stream: write redis://localhost:6379/orders");
   EXPECT_EQ(refusal("redis://cache:port/orders").find("redis://cache:port/orders: "), 0U);
-  EXPECT_EQ(refusal("redis://cache/orders?ca_file=ca.pem"), "redis://cache/orders: options of TLS want the scheme that is over TLS");
+  EXPECT_EQ(refusal("redis://cache/orders?ca_file=ca.pem"), "redis://cache/orders: TLS options require the TLS scheme");
   EXPECT_NE(refusal("rediss://cache/orders?ca_file=/no/such.pem").find("/no/such.pem"), std::string::npos);
   EXPECT_NE(refusal("redis://cache/orders?field=key").find("option field can't be key"), std::string::npos);
-  EXPECT_NE(refusal("redis://cache/orders?grup=erp").find("has no option \"grup\": there are field, "), std::string::npos);
+  EXPECT_NE(refusal("redis://cache/orders?grup=erp").find("has no option \"grup\": the options are field, "), std::string::npos);
 }
 
 std::string encoded(std::initializer_list<core::Header> headers) {

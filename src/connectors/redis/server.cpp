@@ -13,7 +13,7 @@ constexpr std::uint16_t kPort = 6379;
 
 core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options) {
   if (endpoint.path.empty()) return endpoint.wrong("names no stream: write redis://localhost:6379/orders");
-  if (options.field == "key" || options.field == "type") return endpoint.wrong("option field can't be " + options.field + ", which has a meaning of its own");
+  if (options.field == "key" || options.field == "type") return endpoint.wrong("option field can't be " + options.field + ", which is reserved");
   const bool secure = endpoint.scheme == "rediss";
   if (const auto problem = options.tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);
   Server server{.name = endpoint.name,

@@ -18,7 +18,7 @@ core::Error connection_failed(const std::string& name, std::string_view cause) {
   return error;
 }
 
-core::Error not_a_stream(const std::string& name) { return core::invalid_argument(name + " is no stream: another kind of data has this name"); }
+core::Error not_a_stream(const std::string& name) { return core::invalid_argument(name + " is not a stream: the key holds another data type"); }
 
 }  // namespace
 
@@ -106,9 +106,9 @@ Result<std::string> Session::probe() {
   };
   const auto append_only = setting("appendonly"), sync = setting("appendfsync");
   close();
-  if (append_only == "no") return std::string("but it loses what it has not saved when it is killed: set appendonly yes and appendfsync always");
+  if (append_only == "no") return std::string("but it loses unsaved entries if it is killed: set appendonly yes and appendfsync always");
   if (sync.empty() || sync == "always") return std::string();
-  return "but it may lose the last moments when its machine dies: appendfsync is " + sync + ", not always";
+  return "but it may lose recent entries if its machine fails: appendfsync is " + sync + ", not always";
 }
 
 void Session::redirect(std::string_view host) {

@@ -62,7 +62,7 @@ runtime::Problems AmqpOptions::validate() const {
   auto problems = runtime::check_fields(*this);
   if (!url.empty())
     if (auto parsed = parse_url(url); !parsed) problems.push_back({"url", parsed.error().message});
-  if (tls_certificate_file.empty() != tls_key_file.empty()) problems.push_back({"tls_key_file", "goes together with tls_certificate_file"});
+  if (tls_certificate_file.empty() != tls_key_file.empty()) problems.push_back({"tls_key_file", "must be set together with tls_certificate_file"});
   if (prefix.size() > 100 || prefix.find_first_of("*# \t") != std::string::npos) problems.push_back({"prefix", "must be at most 100 characters without *, # and spaces"});
   return problems;
 }
@@ -123,7 +123,7 @@ core::Result<Endpoint> parse_url(std::string_view url) {
   if (const auto options = copy.find('?', last == copy.npos ? begin + 3 : last); options != copy.npos) {
     for (const char* file : {"cert", "key", "verify"})
       if (copy.find(file, options) != copy.npos)
-        return core::invalid_argument("the options of TLS behind ? are settings of their own here: amqp.tls_ca_file, tls_certificate_file, tls_key_file, tls_verify");
+        return core::invalid_argument("TLS options in the query are not supported: use the settings amqp.tls_ca_file, tls_certificate_file, tls_key_file and tls_verify");
     copy.resize(options);
   }
   const bool login = copy.substr(begin + 3, copy.find('/', begin + 3) - begin - 3).find('@') != copy.npos;

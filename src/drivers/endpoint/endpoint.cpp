@@ -61,7 +61,7 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   const auto scheme = url.substr(0, colon);
   const bool letters = std::all_of(scheme.begin(), scheme.end(), [](unsigned char c) { return std::isalnum(c) || c == '+'; });
   if (colon == url.npos || scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
-    return core::invalid_argument("\"" + runtime::without_login(url) + "\" is no address such as kafka://host:9092/topic or file:orders.jsonl");
+    return core::invalid_argument("\"" + runtime::without_login(url) + "\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   for (char c : scheme) endpoint.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   auto rest = url.substr(colon + 1);
   std::string place;
@@ -124,7 +124,8 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
       std::set<std::string> keys;
       for (auto& one : known) names += (names.empty() ? "" : ", ") + one.key, keys.insert(one.key);
       const auto* nearest = runtime::nearest_name(option, keys);
-      return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": there are " + names) + (nearest ? "; did you mean " + *nearest + "?" : ""));
+      return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": the options are " + names) +
+                   (nearest ? "; did you mean " + *nearest + "?" : ""));
     }
     sources.flags.emplace_back(setting->flag, value);
   }

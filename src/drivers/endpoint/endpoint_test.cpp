@@ -42,7 +42,7 @@ TEST(Endpoint, IsReadAsPeopleWriteIt) {
 }
 
 TEST(Endpoint, SaysWhatIsWrongAndNoPassword) {
-  EXPECT_EQ(Endpoint::parse("orders.jsonl").error().message, "\"orders.jsonl\" is no address such as kafka://host:9092/topic or file:orders.jsonl");
+  EXPECT_EQ(Endpoint::parse("orders.jsonl").error().message, "\"orders.jsonl\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   const auto wrong = Endpoint::parse("nats://me:se/cret@host/x");
   ASSERT_FALSE(wrong);
   EXPECT_EQ(wrong.error().message.find("cret"), std::string::npos) << wrong.error().message;
@@ -65,7 +65,7 @@ TEST(Endpoint, OptionsAreReadLikeSettings) {
   EXPECT_TRUE(read("x2://h/t?max_wait=5s&count=7"));
   EXPECT_EQ(wait, std::chrono::seconds(5));
   EXPECT_EQ(count, 7);
-  EXPECT_EQ(read("x2://h/t?cuont=7").error().message, "x2://h/t: has no option \"cuont\": there are max_wait, count; did you mean count?");
+  EXPECT_EQ(read("x2://h/t?cuont=7").error().message, "x2://h/t: has no option \"cuont\": the options are max_wait, count; did you mean count?");
   EXPECT_EQ(read("x2://h/t?count=70").error().message, "x2://h/t: option count must be 1 to 10, not 70");
 }
 

@@ -20,8 +20,8 @@ struct EndpointTls {
   /// @return what is wrong with the files; empty: nothing
   std::string problem(bool secure) const {
     const auto& [certificate, key, authorities, verify] = files;
-    if (!secure) return certificate.empty() && key.empty() && authorities.empty() && verify ? "" : "options of TLS want the scheme that is over TLS";
-    if (certificate.empty() != key.empty()) return "certificate_file and key_file go together";
+    if (!secure) return certificate.empty() && key.empty() && authorities.empty() && verify ? "" : "TLS options require the TLS scheme";
+    if (certificate.empty() != key.empty()) return "certificate_file and key_file must be set together";
     const auto problems = runtime::net::Tls::check(runtime::net::Tls::End::client, files);
     return problems.empty() ? "" : problems.front().path + ": " + problems.front().message;
   }

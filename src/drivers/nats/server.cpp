@@ -19,9 +19,9 @@ std::string problem_of(std::string_view subject, Server::Subject kind) {
     const auto token = subject.substr(begin, end - begin);
     const bool last = end == subject.size();
     if (token.empty() || subject.ends_with('.')) return "has a subject with an empty part between its dots";
-    if (std::any_of(token.begin(), token.end(), [](unsigned char c) { return c <= ' ' || c == 0x7f; })) return "has a subject with a blank in it";
+    if (std::any_of(token.begin(), token.end(), [](unsigned char c) { return c <= ' ' || c == 0x7f; })) return "has a subject that contains a space";
     if (token == "*" || token == ">") {
-      if (kind == Server::Subject::one) return "is a pattern: messages go to one subject, without * and >";
+      if (kind == Server::Subject::one) return "is a pattern: a destination must be one subject, without * and >";
       if (token == ">" && !last) return "has a subject with > before its end";
     }
   }

@@ -92,10 +92,10 @@ bool Conninfo::Host::wants_resolving() const {
 core::Result<Conninfo> Conninfo::parse(const std::string& dsn) {
   const auto login = is_url(dsn) ? runtime::read_login(dsn) : runtime::UrlLogin{};
   const auto hint = runtime::advice(login);
-  if (login.reading == runtime::UrlLogin::Reading::wrong) return core::invalid_argument("is read otherwise than it is meant: " + hint);
+  if (login.reading == runtime::UrlLogin::Reading::wrong) return core::invalid_argument("would be misread: " + hint);
   // libpq's own words repeat what it could not read, which may be the password.
   const auto wrong = core::invalid_argument(
-      "is no connection string of PostgreSQL: \"host=postgres port=5432 user=u password=p dbname=users sslmode=prefer\" or "
+      "is not a PostgreSQL connection string: write \"host=postgres port=5432 user=u password=p dbname=users sslmode=prefer\" or "
       "postgresql://u:p@postgres:5432/users" + (hint.empty() ? "" : "; " + hint));
   if (dsn.find('\0') != dsn.npos) return wrong;
   char* words = nullptr;
@@ -112,12 +112,12 @@ core::Result<Conninfo> Conninfo::parse(const std::string& dsn) {
   const auto count = std::max(names.size(), addresses.size());
   const auto fits_or_is_empty = [count](auto& list) { return list.size() == count || list == std::vector<std::string>{""}; };
   const bool fits = fits_or_is_empty(names) && fits_or_is_empty(addresses) && (ports.size() == count || ports.size() == 1);
-  if (!fits) return core::invalid_argument("names several hosts, and not as many addresses or ports: give one port, or one for each host");
+  if (!fits) return core::invalid_argument("has different numbers of hosts and of addresses or ports: give one port, or one for each host");
   for (std::size_t i = 0; i < count; ++i)
     info.hosts.push_back({names.size() == count ? names[i] : "", addresses.size() == count ? addresses[i] : "", ports[ports.size() == 1 ? 0 : i]});
   // What is no port is the rest of a password whose '@' is missing, or behind an unescaped '/'.
   if (is_url(dsn) && !std::all_of(ports.begin(), ports.end(), is_port)) return wrong;
-  if (login.reading == runtime::UrlLogin::Reading::doubtful) info.unshown = "a server that is not named, because an @ stands behind its host: write %40 for it";
+  if (login.reading == runtime::UrlLogin::Reading::doubtful) info.unshown = "a server whose name is hidden, because an @ follows the host: write %40 for it";
   return info;
 }
 

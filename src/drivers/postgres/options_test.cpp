@@ -54,7 +54,7 @@ TEST(PostgresOptions, WhatIsWrongIsSaidWithoutRepeatingIt) {
 
 TEST(PostgresOptions, WhatAPasswordInAUrlLacksIsNamedAndNothingElseOfIt) {
   const std::pair<const char*, const char*> table[] = {{"postgresql://u:s3@cret@h/db", "%40 for @"}, {"postgresql://u:s3/cret@h/db", "%2F for /"}, {"postgresql://u:12/s3cret@h/db", "%2F for /"},
-                                                       {"postgresql://u:s3%cret@h/db", "%25 for %"}, {"postgresql://u:s3cret/db", "no connection string"}, {"postgresql://u:s3/cret@h", "%2F for /"}};
+                                                       {"postgresql://u:s3%cret@h/db", "%25 for %"}, {"postgresql://u:s3cret/db", "not a PostgreSQL connection string"}, {"postgresql://u:s3/cret@h", "%2F for /"}};
   for (auto& [dsn, said] : table) {
     const auto wrong = Conninfo::parse(dsn);
     ASSERT_FALSE(wrong) << dsn;

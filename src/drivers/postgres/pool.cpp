@@ -209,7 +209,7 @@ void Database::Impl::on_opened(Slot& slot, std::unique_ptr<PlainConnection> conn
   const auto timeout = connection->is_pooled() ? std::optional(options_.statement_timeout) : std::nullopt;
   slot.session = std::make_unique<Session>(home_, connection->release(), slot, timeout);
   connections_.add(1);
-  if (slot.lane.down) log_.info("connected to PostgreSQL again", {{"for", slot.lane.name}});
+  if (slot.lane.down) log_.info("reconnected to PostgreSQL", {{"for", slot.lane.name}});
   slot.lane.down.reset();
   slot.lane.ever_connected = true;
   tell_health();
@@ -251,7 +251,7 @@ void Database::Impl::on_lost(Slot& slot, const std::optional<core::Error>& why) 
     call->answer(error);
   }
   if (!why || stopping_) return;
-  log_.warning(retired ? "another PostgreSQL server is looked for" : "a connection to PostgreSQL broke", {{"for", slot.lane.name}, {"detail", why->detail}});
+  log_.warning(retired ? "searching for another PostgreSQL server" : "a connection to PostgreSQL broke", {{"for", slot.lane.name}, {"detail", why->detail}});
 }
 
 core::awaitable<void> Database::Impl::pause_before_retry(milliseconds& delay, bool refused_login) {
@@ -301,7 +301,7 @@ core::awaitable<void> Database::Impl::keep_schemas() {
     if (stopping_) co_return;
     opened = ConnectFailure{};  // the connection is not needed any more
     if (!finished) {
-      log_.warning("indexes wait until PostgreSQL is there again", {{"detail", finished.error().detail}});
+      log_.warning("indexes will be built once PostgreSQL is available", {{"detail", finished.error().detail}});
       co_await pause_before_retry(delay, false);
       if (stopping_) co_return;
       continue;
@@ -377,7 +377,7 @@ void Database::Impl::prune(Lane& lane, Clock::time_point now) {
 void Database::Impl::leave_stopgap(Slot& slot, Clock::time_point now) {
   if (!slot.on_stopgap || !slot.session->takes_calls() || now - slot.since < options_.max_reconnect_delay) return;
   for (auto& writing : writes_.slots)
-    if (writing->session && writing->session->takes_calls()) return slot.session->retire(to_error("25006", "a server that takes writes is there again"));
+    if (writing->session && writing->session->takes_calls()) return slot.session->retire(to_error("25006", "a writable server is available again"));
 }
 
 void Database::Impl::watch_over(Lane& lane, Clock::time_point now) {

@@ -129,7 +129,7 @@ core::awaitable<Result<void>> make_claimed(PlainConnection& connection, Concurre
   FLEXI_CO_TRY(auto state, co_await state_of(connection, index));
   if (state.validity == 'v') co_return core::ok();
   if (state.validity == 'i') {
-    log.info("an index whose making broke off is made again", {{"index", index.name}});
+    log.info("rebuilding an index whose build was interrupted", {{"index", index.name}});
     FLEXI_CO_TRY(co_await connection.run("DROP INDEX CONCURRENTLY IF EXISTS public." + index.name, PlainConnection::kForever));
   }
   FLEXI_CO_TRY(co_await connection.run("CREATE INDEX CONCURRENTLY IF NOT EXISTS " + index.name + " ON " + index.on, PlainConnection::kForever));
@@ -176,7 +176,7 @@ core::awaitable<Result<void>> finish_schemas(PlainConnection& connection, const 
       auto made = co_await make(connection, index, log);
       if (made) continue;
       if (is_lost(made.error())) co_return made.error();
-      log.warning("an index can't be made: look-ups read the whole table",
+      log.warning("an index can't be built: lookups scan the whole table",
                   {{"index", index.name}, {"on", index.on}, {"detail", made.error().detail}});
     }
     for (auto& notice : schema.notices) {

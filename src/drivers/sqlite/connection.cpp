@@ -22,7 +22,7 @@ core::Result<void> check_whole(const std::string& path) {
   const auto log = path + "-wal";
   // The log first: a process that makes this database at the moment writes the database before it.
   if (!holds_something(log) || holds_something(path)) return core::ok();
-  return core::unavailable("the database " + path + " is missing, or empty, but " + log + " holds what was stored last: put the database back beside it; to begin anew, move " +
+  return core::unavailable("the database " + path + " is missing or empty, but " + log + " contains its latest writes: put the database back beside it; to start afresh, move " +
                            log + " away, too");
 }
 

@@ -401,7 +401,7 @@ core::Result<void> Database::migrate(const std::string& component, std::span<con
     }
     const int newest = steps.empty() ? 0 : steps.back().version;
     if (version > newest)
-      return core::conflict("the data of '" + component + "' has format " + std::to_string(version) + ", this program knows up to " +
+      return core::conflict("the data of '" + component + "' has format " + std::to_string(version) + ", but this program supports only up to " +
                             std::to_string(newest) + ": use the newer program, or restore a backup");
     for (auto& step : steps) {
       if (step.version <= version) continue;

@@ -50,7 +50,7 @@ class Expression::Instance {
 
   Result<void> prepared() const {
     if (statement_) return core::ok();
-    return core::invalid_argument(more_ ? "holds more than one expression" : std::string("is no SQL expression: ") + sqlite3_errmsg(db_));
+    return core::invalid_argument(more_ ? "contains more than one expression" : std::string("is not an SQL expression: ") + sqlite3_errmsg(db_));
   }
 
   Result<std::optional<std::string>> evaluate(std::span<const std::string_view> values, std::span<const std::size_t> used) {

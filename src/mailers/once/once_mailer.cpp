@@ -192,7 +192,7 @@ struct OnceMailer::Impl {
       if (over) break;
       if (first) {
         auto& error = noted.error();
-        log.warning("a mail that was sent could not be noted; trying again", {{"mail", id.str()}, {"error", error.message}, {"detail", error.detail}});
+        log.warning("a sent mail could not be recorded; retrying", {{"mail", id.str()}, {"error", error.message}, {"detail", error.detail}});
         unnoted.insert(id);
         unnoted_figure.set(static_cast<double>(unnoted.size()));
       }

@@ -8,7 +8,7 @@
 
 namespace flexi::mailers::once {
 
-constexpr const char* kMissedOut = "a recipient did not get a mail that others got";  ///< in the log
+constexpr const char* kMissedOut = "a mail was refused for one of its recipients";  ///< in the log
 
 struct WaitingOptions {
   std::chrono::milliseconds lease{40'000};             ///< how long a claim holds without news of its holder

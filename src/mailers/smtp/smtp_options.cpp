@@ -61,11 +61,11 @@ void SmtpOptions::describe(runtime::OptionVisitor& v) {
 
 runtime::Problems SmtpOptions::validate() const {
   auto problems = runtime::check_fields(*this);
-  if (auto name = host; take_port(name)) problems.push_back({"host", "names another port than smtp.port (MAIL_PORT), " + std::to_string(port) + ": give one"});
+  if (auto name = host; take_port(name)) problems.push_back({"host", "has a different port than smtp.port (MAIL_PORT), " + std::to_string(port) + ": set only one"});
   else if (!is_host(host)) problems.push_back({"host", "must be a host name or an address"});
-  if (username.empty() && !password.empty()) problems.push_back({"username", "must be set where password is"});
-  if (has_control(username)) problems.push_back({"username", "must not hold control characters"});
-  if (has_control(password)) problems.push_back({"password", "must not hold control characters"});
+  if (username.empty() && !password.empty()) problems.push_back({"username", "must be set if password is set"});
+  if (has_control(username)) problems.push_back({"username", "must not contain control characters"});
+  if (has_control(password)) problems.push_back({"password", "must not contain control characters"});
   const bool literal = helo_name.starts_with('[') && helo_name.ends_with(']');
   if (!is_host(literal ? helo_name.substr(1, helo_name.size() - 2) : helo_name))
     problems.push_back({"helo_name", "must be a host name, or an address in brackets"});

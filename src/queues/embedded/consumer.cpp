@@ -96,7 +96,7 @@ void Consumer::SettleOp::answer(const Error* failure) {
     case Kind::retry:
       state.metrics.retried.add();
       // Once a message: an outage would fill the log with the same words.
-      state.log.write(message_.attempts == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "message is tried again later",
+      state.log.write(message_.attempts == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "message will be retried",
                       {{"id", message_.id}, {"action", message_.action}, {"reason", how_.reason}, {"detail", detail()}, {"attempts", message_.counted() + 1},
                        {"trace", message_.traceparent}});
       break;
@@ -221,7 +221,7 @@ void Consumer::accept(Lane& lane, Fetched f) {
   for (auto& m : f.poison) {
     state_.metrics.dead_lettered.add();
     state_.dead.fetch_add(1);
-    state_.log.error("message dead-lettered", {{"id", m.id}, {"action", m.action}, {"reason", "the process died under it again and again"}});
+    state_.log.error("message dead-lettered", {{"id", m.id}, {"action", m.action}, {"reason", "the process crashed repeatedly while handling it"}});
   }
   lane.fresh |= f.more;
   lane.next_due = f.next_due;
@@ -348,7 +348,7 @@ asio::awaitable<void> Consumer::stop(core::StopOptions options) {
         return true;
       },
       false);
-  if (!released) state_.log.warning("the queue was not put in order at its stop; the next start does it", {{"detail", released.error().detail}});
+  if (!released) state_.log.warning("the queue was not cleaned up at shutdown; the next start will do that", {{"detail", released.error().detail}});
   auto gone = core::unavailable("the service is stopping");
   gone.sent = core::Sent::maybe;
   state_.waiters.answer_all(gone);

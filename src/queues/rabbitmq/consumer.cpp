@@ -85,7 +85,7 @@ core::awaitable<Result<void>> Consumer::consume(Connection& connection, Lane& la
   auto reply = co_await connection.call(lane.channel, AMQP_BASIC_CONSUME_METHOD, &m);
   if (!reply) co_return reply.error();
   lane.state = reply.value().refused() ? Lane::State::off : Lane::State::on;
-  if (reply.value().refused()) refused_[queue] = "queue " + queue + " can't be consumed: " + reply.value().text + ". It is tried again now and then; the others are consumed";
+  if (reply.value().refused()) refused_[queue] = "queue " + queue + " can't be consumed: " + reply.value().text + ". It will be retried; other queues are not affected";
   else refused_.erase(queue), rescue_.consumed(lane.work);
   co_return core::ok();
 }
@@ -130,7 +130,7 @@ void Consumer::channel_closed(Lane& lane, const MethodReply& refusal) {
 void Consumer::subscribe_again(Lane& lane, const std::string& why) {
   lane.state = Lane::State::off;
   if (stopping_) return;
-  shared_->log.warning("a queue is not consumed for a moment", {{"queue", lane.work.queue}, {"reason", why}});
+  shared_->log.warning("consuming a queue is interrupted", {{"queue", lane.work.queue}, {"reason", why}});
   refused_[lane.work.queue] = "queue " + lane.work.queue + " is not consumed: " + why;
   recovering_.declare_again();
 }
@@ -157,7 +157,7 @@ void Consumer::take(Lane& lane, Delivery delivery) {
   }
   // A log-in that nobody waits for is nothing.
   if (taken.work->transient && message.reply_to.empty()) {
-    shared_->events.count({EventKind::discarded, action, message.message_id, "nobody waits for the answer"});
+    shared_->events.count({EventKind::discarded, action, message.message_id, "no caller is waiting for the answer"});
     return done(taken);
   }
   if (lane.sequencer)

@@ -105,8 +105,10 @@ void Consumer::say_trouble(const Taken& taken, const core::Error* failure) {
   auto& trouble = lanes_[taken.lane]->trouble;
   if (trouble == (failure ? failure->message : std::string())) return;
   trouble = failure ? failure->message : std::string();
-  if (failure) shared_->log.warning("failed messages can't be put aside yet", {{"queue", taken.work->queue}, {"reason", trouble}, {"detail", failure->detail}});
-  else shared_->log.info("failed messages can be put aside again", {{"queue", taken.work->queue}});
+  if (failure)
+    shared_->log.warning("failed messages can't be moved to their retry or dead-letter queue yet",
+                         {{"queue", taken.work->queue}, {"reason", trouble}, {"detail", failure->detail}});
+  else shared_->log.info("failed messages can be moved again", {{"queue", taken.work->queue}});
 }
 
 core::awaitable<void> Consumer::pause(std::chrono::milliseconds time) {

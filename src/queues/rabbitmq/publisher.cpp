@@ -264,7 +264,7 @@ void Publisher::on_blocked(std::string reason) {
 
 void Publisher::on_unblocked() {
   blocked_ = false;
-  shared_.log.info("RabbitMQ takes messages again");
+  shared_.log.info("RabbitMQ is accepting messages again");
   pump();
 }
 

@@ -21,7 +21,7 @@ void Health::report(const std::string& part, std::string why, const std::string&
   auto [found, fresh] = parts_.try_emplace(part, "?");
   if (found->second != why) {
     if (!why.empty()) log_.warning("RabbitMQ can't be used", {{"part", part}, {"reason", why}, {"detail", detail}});
-    else if (!fresh) log_.info("RabbitMQ can be used again", {{"part", part}});
+    else if (!fresh) log_.info("RabbitMQ is available again", {{"part", part}});
     found->second = std::move(why);
   }
   tell();

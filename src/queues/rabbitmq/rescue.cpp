@@ -43,7 +43,8 @@ class PutBack final : public Looker {
       back += moved;
     }
     breaks[&work].seen = all - back;
-    if (back > 0) shared.log.warning("put back what RabbitMQ dead-lettered because connections broke", {{"queue", work.queue}, {"messages", back}});
+    if (back > 0)
+      shared.log.warning("requeued messages that RabbitMQ dead-lettered because of broken connections", {{"queue", work.queue}, {"messages", back}});
     // An answer to this is RabbitMQ's word that it has done what it was told before; what it takes goes back with the rest.
     co_return co_await letters.take_some(work, 1);
   }
@@ -116,7 +117,8 @@ core::awaitable<void> Rescue::run() {
     const auto looked = co_await visit_letters(scope_.executor(), shared_, core::CallContext::with_timeout(kVisitTime), looker);
     // So many that time does not suffice: looking on and on would keep operators from them.
     const bool endless = !looked && looked.error().kind == core::ErrorKind::deadline_exceeded;
-    if (endless) shared_.log.warning("too many dead letters to look for those that broken connections made: `flexiconnect dlq replay --all` sends them again");
+    if (endless)
+      shared_.log.warning("too many dead letters to search for those caused by broken connections: `flexiconnect dlq replay --all` sends them again");
     if (looked || endless) std::erase_if(breaks_, [&](auto& one) { return one.second.end && *one.second.end + late < begun; });
   }
   running_ = false;

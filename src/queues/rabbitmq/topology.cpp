@@ -139,10 +139,10 @@ std::string Topology::explain(const Step& step, const MethodReply& refusal) cons
   const std::string what = (exchange ? "exchange " : "queue ") + step.name;
   if (refusal.code != 406) return what + " can't be declared: " + refusal.text;
   const auto wanted = exchange ? "type=" + step.exchange + ", durable" : "durable, " + describe(step.arguments);
-  return what + " exists with other arguments: " + refusal.text + ". Wanted: " + wanted + ". To migrate: stop who publishes to it, let it run empty or move its messages, then " +
+  return what + " exists with other arguments: " + refusal.text + ". Required: " + wanted + ". To migrate: stop its publishers, drain it or move its messages, then " +
          (exchange ? "delete it (rabbitmqadmin --vhost=" + vhost_ + " delete exchange name=" + step.name + ")"
                    : "rabbitmqctl delete_queue --vhost " + vhost_ + " " + step.name) +
-         "; it is declared anew within seconds";
+         "; it is declared again within seconds";
 }
 
 bool Topology::is_refused_by(const Step& step, const Connection::Closed& closed) {

@@ -178,7 +178,7 @@ core::awaitable<void> Drain::settle(Lane& lane, const std::vector<Spooled>& batc
   drained_.add(static_cast<double>(outcome.done) - static_cast<double>(letters));
   dead_lettered_.add(static_cast<double>(letters));
   for (auto& r : outcome.refused)
-    log_.error("the queue refused a spooled message for good", {{"id", r.id}, {"action", lane.action}, {"reason", r.error.message}, {"detail", r.error.detail}});
+    log_.error("the queue permanently refused a spooled message", {{"id", r.id}, {"action", lane.action}, {"reason", r.error.message}, {"detail", r.error.detail}});
   store_.died(letters);
   store_.forget(lane, static_cast<std::int64_t>(outcome.done), bytes);
 }

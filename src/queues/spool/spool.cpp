@@ -109,7 +109,7 @@ class Spool::Impl {
 void Spool::Impl::begin() {
   if (options_.directory.empty()) return;
   if (auto opened = store_.open(); !opened) {
-    log_.error("there is no spool: what comes while RabbitMQ is down is refused", {{"directory", options_.directory}, {"detail", opened.error().detail}});
+    log_.error("there is no spool: messages are refused while RabbitMQ is down", {{"directory", options_.directory}, {"detail", opened.error().detail}});
   } else {
     store_.adopt();
   }
@@ -138,7 +138,7 @@ core::awaitable<void> Spool::Impl::look_after() {
       return store_.adopt();
     };
     auto done = co_await chores_->run(std::move(chore), {});
-    if (done && said) log_.info("there is a spool now", {{"directory", options_.directory}});
+    if (done && said) log_.info("the spool is available", {{"directory", options_.directory}});
     if (done) said = false;
     adopt_at = std::chrono::steady_clock::now() + options_.adopt_interval;
   }

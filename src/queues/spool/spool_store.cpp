@@ -44,7 +44,7 @@ bool Store::adopt() {
     auto& error = adopted.error();
     auto& why = left[orphan->path()] = error.message + error.detail;
     if (const auto known = orphans_.find(orphan->path()); known == orphans_.end() || known->second != why)
-      log_.error("a dead process's spool can't be adopted, its messages wait there",
+      log_.error("the spool of a terminated process can't be adopted; its messages remain there",
                  {{"file", orphan->path()}, {"error", error.message}, {"detail", error.detail}});
   }
   orphans_ = std::move(left);
@@ -64,7 +64,7 @@ Result<void> Store::adopt(SpoolFile& file) {
   std::int64_t messages = 0;
   for (auto& [action, held] : adopted.messages) messages += held.messages;
   if (messages + adopted.dead.messages > 0)
-    log_.warning("adopted the spool of a process that died", {{"file", file.path()}, {"messages", messages}, {"dead_letters", adopted.dead.messages}});
+    log_.warning("adopted the spool of a terminated process", {{"file", file.path()}, {"messages", messages}, {"dead_letters", adopted.dead.messages}});
   return core::ok();
 }
 

@@ -260,7 +260,7 @@ class Reader final : public EachField<Reader> {
   /// Text as it was typed, in whatever source.
   void take(const Place& place, std::string_view given, auto& value, const Field& field) {
     const auto plain = unquoted(given);
-    if (field.is_password() && plain != given) warnings.push_back({place.path, "has blanks or quotes around it, and they are taken for the password's own"});
+    if (field.is_password() && plain != given) warnings.push_back({place.path, "is surrounded by spaces or quotes, which are treated as part of the password"});
     const auto text = field.is_password() ? std::string(given) : plain;
     set(place, std::string_view(text), value, field);
   }
@@ -278,8 +278,8 @@ class Reader final : public EachField<Reader> {
     if constexpr (is_time || std::is_same_v<Value, Size>) {
       const auto digits = quantity_text(given);
       const auto number = extra.least_bare > 0 ? number_without_unit(digits).value_or(0) : 0;
-      if (number > 0 && number < extra.least_bare) return problems.push_back({place.path, "must name its unit: " + readings(digits, is_time) + place.more});
-      if (is_time && number > 0) warnings.push_back({place.path, "has no unit, and is taken for milliseconds: write " + digits + "ms" + place.more});
+      if (number > 0 && number < extra.least_bare) return problems.push_back({place.path, "must have a unit: " + readings(digits, is_time) + place.more});
+      if (is_time && number > 0) warnings.push_back({place.path, "has no unit, and is read as milliseconds: write " + digits + "ms" + place.more});
     }
     if (auto* wrong = assign(given, value)) problems.push_back({place.path, wrong + place.more});
     else accept(place.origin, value, field);
@@ -309,7 +309,7 @@ class Reader final : public EachField<Reader> {
     const auto file = text_at(variable);
     if (file.empty()) return false;
     const auto wrong = [&](const std::string& why) { return problems.push_back({variable, why}), true; };
-    if (!text_at(name).empty()) return wrong("stands beside " + name + ": set one of them");
+    if (!text_at(name).empty()) return wrong("conflicts with " + name + ": set only one of them");
     const auto secret = read_secret_file(file);
     if (!secret) return wrong(secret.error().message);
     if (auto* why = assign(std::string_view(secret.value()), value)) return wrong(why);
@@ -320,7 +320,7 @@ class Reader final : public EachField<Reader> {
     for (auto& [name, node] : table) {
       const auto key = prefix + std::string(name.str());
       if (!prefix.empty() && tables_.contains(prefix.substr(0, prefix.size() - 1)) && !is_section_name(name.str())) {
-        problems.push_back({key, "a name may only hold letters, digits, - and _" + in_file()});
+        problems.push_back({key, "a name may contain only letters, digits, - and _" + in_file()});
         continue;
       }
       const bool is_group = tables_.contains(key) || std::any_of(keys_.begin(), keys_.end(), [&](auto& known) { return known.starts_with(key + "."); });

@@ -98,7 +98,7 @@ TEST(Config, AnAgeThatRemovesWantsItsUnit) {
   for (auto& sources : everywhere("age", "30")) {
     const ReadRetention read(sources);
     ASSERT_EQ(read.problems.size(), 1u);
-    EXPECT_THAT(read.problems[0].message, HasSubstr("must name its unit: 30d, 30h, 30s, 30ms"));
+    EXPECT_THAT(read.problems[0].message, HasSubstr("must have a unit: 30d, 30h, 30s, 30ms"));
     EXPECT_EQ(read.options.age.count(), 0);
   }
   for (auto& [text, value, warnings] : std::vector<std::tuple<std::string, std::chrono::milliseconds, std::size_t>>{
@@ -108,7 +108,7 @@ TEST(Config, AnAgeThatRemovesWantsItsUnit) {
       EXPECT_THAT(read.problems, testing::IsEmpty()) << text;
       EXPECT_EQ(read.options.age, value) << text;
       ASSERT_EQ(read.warnings.size(), warnings) << text;
-      if (warnings > 0) EXPECT_THAT(read.warnings[0].message, HasSubstr("taken for milliseconds: write 2592000000ms"));
+      if (warnings > 0) EXPECT_THAT(read.warnings[0].message, HasSubstr("read as milliseconds: write 2592000000ms"));
     }
 }
 
@@ -123,7 +123,7 @@ TEST(Config, ASizeMayHaveAUnitAndMustWhereItRemoves) {
   for (auto& sources : everywhere("max_bytes", "500")) {
     const ReadRetention read(sources);
     ASSERT_EQ(read.problems.size(), 1u);
-    EXPECT_THAT(read.problems[0].message, HasSubstr("must name its unit: 500GB, 500MB"));
+    EXPECT_THAT(read.problems[0].message, HasSubstr("must have a unit: 500GB, 500MB"));
     EXPECT_EQ(read.options.max_bytes, 0);
   }
   for (auto& sources : everywhere("buffer_bytes", "500")) EXPECT_EQ(ReadRetention(sources).options.buffer_bytes, 500);
@@ -378,8 +378,8 @@ TEST(Config, WrongSectionsAreNamed) {
   std::map<std::string, std::string> found;
   for (auto& problem : read(options, sources)) found[problem.path] = problem.message;
   EXPECT_THAT(found["routes.url"], HasSubstr("is not a known setting"));
-  EXPECT_THAT(found["routes.a.b"], HasSubstr("a name may only hold"));
-  EXPECT_THAT(found["routes."], HasSubstr("a name may only hold"));
+  EXPECT_THAT(found["routes.a.b"], HasSubstr("a name may contain only"));
+  EXPECT_THAT(found["routes."], HasSubstr("a name may contain only"));
   EXPECT_THAT(found["routes.c.urll"], HasSubstr("did you mean routes.c.url?"));
   EXPECT_THAT(found["routes.c.idempotent"], HasSubstr("must be true or false"));
   EXPECT_THAT(found["FLEXI_ROUTES_URL"], HasSubstr("is not a known setting"));
@@ -458,7 +458,7 @@ TEST(Config, ASecretStandsInOnePlace) {
   sources.environment = {{"FLEXI_HTTP_PASSWORD", "a"}, {"FLEXI_HTTP_PASSWORD_FILE", "/dev/null"}};
   const auto problems = read(options, sources);
   ASSERT_EQ(problems.size(), 1u);
-  EXPECT_THAT(problems[0].message, HasSubstr("set one of them"));
+  EXPECT_THAT(problems[0].message, HasSubstr("set only one of them"));
 }
 
 TEST(Config, OnlyASecretMayStandInAFile) {

@@ -8,7 +8,7 @@
 namespace flexi::runtime::net {
 
 core::Result<Authority> parse_authority(std::string_view text, std::uint16_t default_port) {
-  const auto wrong = [&] { return core::invalid_argument("an address is host:port, e.g. 127.0.0.1:8080, not \"" + std::string(text) + "\""); };
+  const auto wrong = [&] { return core::invalid_argument("an address must be host:port, e.g. 127.0.0.1:8080, not \"" + std::string(text) + "\""); };
   Authority authority{.port = default_port};
   std::string_view port;
   if (text.starts_with('[')) {
@@ -35,7 +35,7 @@ core::Result<Authority> parse_authority(std::string_view text, std::uint16_t def
 }
 
 core::Result<Authority> parse_endpoint(std::string_view text, std::string_view scheme, std::uint16_t default_port) {
-  const auto wrong = core::invalid_argument("an endpoint is " + std::string(scheme) + "://host:port with a port of 1 to 65535 and nothing behind it, not \"" + without_login(text) + "\"");
+  const auto wrong = core::invalid_argument("an endpoint must be " + std::string(scheme) + "://host:port with a port of 1 to 65535 and no path, not \"" + without_login(text) + "\"");
   if (!text.starts_with(scheme) || !text.substr(scheme.size()).starts_with("://")) return wrong;
   auto rest = text.substr(scheme.size() + 3);
   if (rest.ends_with('/')) rest.remove_suffix(1);
@@ -49,7 +49,7 @@ core::Result<Url> parse_url(std::string_view text, std::string_view scheme, std:
   const auto path = text.size() > start ? text.find_first_of("/?", start) : text.npos;
   Url url;
   auto authority = parse_endpoint(text.substr(0, path), scheme, default_port);
-  if (!authority) return core::invalid_argument("an address is " + std::string(scheme) + "://host:port/path with a port of 1 to 65535, not \"" + without_login(text) + "\"");
+  if (!authority) return core::invalid_argument("an address must be " + std::string(scheme) + "://host:port/path with a port of 1 to 65535, not \"" + without_login(text) + "\"");
   url.authority = authority.value();
   if (path == text.npos) return url;
   url.target = text[path] == '?' ? "/" : "";

@@ -14,7 +14,7 @@ using boost::system::error_code;
 using namespace asio::experimental::awaitable_operators;
 
 core::Result<Trust> trust_in(const Authority& peer, bool secure, Trust given) {
-  if (secure && !given.tls) return core::invalid_argument("calls to " + to_authority(peer) + " over TLS want to know whom to believe");
+  if (secure && !given.tls) return core::invalid_argument("calls to " + to_authority(peer) + " over TLS require trusted authorities");
   if (!secure) given.tls = nullptr;
   if (given.name.empty()) given.name = peer.host.substr(0, peer.host.find(','));
   return given;

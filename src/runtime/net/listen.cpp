@@ -64,14 +64,14 @@ core::Result<std::vector<HandedSocket>> handed_sockets(const Handing& handing) {
   int count = -1;
   const char* const end = handing.count.data() + handing.count.size();
   if (auto [rest, ec] = std::from_chars(handing.count.data(), end, count); ec != std::errc() || rest != end || count < 0 || count > kMaxHanded)
-    return core::invalid_argument("LISTEN_FDS=" + handing.count + " is no number from 0 to " + std::to_string(kMaxHanded));
+    return core::invalid_argument("LISTEN_FDS=" + handing.count + " is not a number from 0 to " + std::to_string(kMaxHanded));
   for (int fd = handing.first; fd < handing.first + count; ++fd) {
     tcp::endpoint endpoint;
     auto size = static_cast<socklen_t>(endpoint.capacity());
     const bool named = is_listening(fd) && ::getsockname(fd, endpoint.data(), &size) == 0;
     if (!named || (endpoint.data()->sa_family != AF_INET && endpoint.data()->sa_family != AF_INET6))
-      return core::invalid_argument("the socket that was handed over as descriptor " + std::to_string(fd) +
-                                    " is no listening TCP socket: see ListenStream= of its socket unit");
+      return core::invalid_argument("the socket passed as descriptor " + std::to_string(fd) +
+                                    " is not a listening TCP socket: see ListenStream= of its socket unit");
     endpoint.resize(size);
     ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     sockets.push_back({fd, endpoint});

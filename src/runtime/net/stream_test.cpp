@@ -222,14 +222,14 @@ TEST_F(StreamTest, FilesThatCantBeUsedAreNamedWithWhatToDo) {
   write_certificate(old), write_certificate(early);
   const std::tuple<TlsFiles, std::string, std::string> table[] = {
       {{.certificate_file = folder_ + "/absent", .key_file = mine_.key}, "certificate_file", "No such file"},
-      {{.certificate_file = mine_.key, .key_file = mine_.key}, "certificate_file", "holds no PEM certificate"},
+      {{.certificate_file = mine_.key, .key_file = mine_.key}, "certificate_file", "contains no PEM certificate"},
       {{.certificate_file = mine_.certificate, .key_file = folder_ + "/absent"}, "key_file", "No such file"},
-      {{.certificate_file = mine_.certificate, .key_file = mine_.certificate}, "key_file", "holds no PEM key"},
+      {{.certificate_file = mine_.certificate, .key_file = mine_.certificate}, "key_file", "contains no unencrypted PEM key"},
       {{.certificate_file = mine_.certificate, .key_file = other_.key}, "key_file", "is not the key of " + mine_.certificate},
       {shown(old), "certificate_file", "expired on "},
       {shown(early), "certificate_file", "is the clock right?"},
       {shown(mine_, folder_), "ca_file", "can't read"},
-      {shown(mine_, mine_.key), "ca_file", "holds no PEM certificate"},
+      {shown(mine_, mine_.key), "ca_file", "contains no PEM certificate"},
   };
   for (auto& [files, path, message] : table) {
     const auto problems = Tls::check(Tls::End::server, files);

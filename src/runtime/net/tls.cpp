@@ -48,7 +48,7 @@ void use_certificate(runtime::Problems& problems, SSL_CTX* context, const TlsFil
   const auto& file = files.certificate_file;
   if (!readable(problems, "certificate_file", file)) return;
   if (SSL_CTX_use_certificate_chain_file(context, file.c_str()) != 1)
-    return problems.push_back({"certificate_file", file + " holds no PEM certificate: " + openssl_reason()});
+    return problems.push_back({"certificate_file", file + " contains no PEM certificate: " + openssl_reason()});
   const auto* certificate = SSL_CTX_get0_certificate(context);
   if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
     return problems.push_back({"certificate_file", file + " expired on " + day(X509_get0_notAfter(certificate)) + ": renew the certificate"});
@@ -62,14 +62,14 @@ void use_key(runtime::Problems& problems, SSL_CTX* context, const TlsFiles& file
   if (SSL_CTX_use_PrivateKey_file(context, file.c_str(), SSL_FILETYPE_PEM) == 1) return;
   const bool other = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH || ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_TYPE_MISMATCH;
   const auto why = openssl_reason();
-  problems.push_back({"key_file", other ? file + " is not the key of " + files.certificate_file : file + " holds no PEM key without a password: " + why});
+  problems.push_back({"key_file", other ? file + " is not the key of " + files.certificate_file : file + " contains no unencrypted PEM key: " + why});
 }
 
 /// Who is asked for a certificate is told whose would do.
 void use_authorities(runtime::Problems& problems, SSL_CTX* context, Tls::End end, const std::string& file) {
   if (!readable(problems, "ca_file", file)) return;
   if (SSL_CTX_load_verify_locations(context, file.c_str(), nullptr) != 1)
-    return problems.push_back({"ca_file", file + " holds no PEM certificate: " + openssl_reason()});
+    return problems.push_back({"ca_file", file + " contains no PEM certificate: " + openssl_reason()});
   if (end == Tls::End::server) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(file.c_str()));
 }
 
@@ -196,10 +196,10 @@ Tls::Context Tls::context() const {
   runtime::Problems problems;
   auto loaded = load(problems);
   if (!problems.empty()) {
-    log_->warning("the new TLS files can't be used, the ones before stay", {{"error", problems.front().message}});
+    log_->warning("the new TLS files can't be used; the previous ones remain in use", {{"error", problems.front().message}});
     return current_;
   }
-  log_->info("TLS files were read again", {{"certificate", files_.certificate_file}, {"ca", files_.ca_file}});
+  log_->info("TLS files reloaded", {{"certificate", files_.certificate_file}, {"ca", files_.ca_file}});
   previous_ = std::exchange(current_, std::move(loaded));
   return current_;
 }

@@ -18,9 +18,9 @@ void TlsOptions::describe(runtime::OptionVisitor& v) {
 runtime::Problems TlsOptions::validate() const {
   runtime::Problems problems;
   if (certificate_file.empty() != key_file.empty())
-    problems.push_back({certificate_file.empty() ? "certificate_file" : "key_file", "is missing: a certificate and its key go together"});
+    problems.push_back({certificate_file.empty() ? "certificate_file" : "key_file", "is missing: a certificate and its key must be set together"});
   if (!client_ca_file.empty() && certificate_file.empty())
-    problems.push_back({"client_ca_file", "wants certificate_file, too: callers can show theirs over TLS only"});
+    problems.push_back({"client_ca_file", "requires certificate_file: callers can present a certificate only over TLS"});
   return problems;
 }
 

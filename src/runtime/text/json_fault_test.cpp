@@ -16,7 +16,7 @@ TEST(JsonFault, NamesPlaceAndCause) {
       {"{\"a\": 1", "line 1, column 8: the text ends too soon"},
       {"", "line 1, column 1: the text ends too soon"},
       {"{} {}", "line 1, column 4: there is something behind the value"},
-      {"{\"a\": \"\xE9\"}", "line 1, column 8: the byte 0xE9 is no UTF-8: save the text as UTF-8"},
+      {"{\"a\": \"\xE9\"}", "line 1, column 8: the byte 0xE9 is not valid UTF-8: save the text as UTF-8"},
   };
   for (auto& [text, fault] : table) EXPECT_EQ(json_fault(text), fault) << text;
   for (const char* right : {"{}", " [1, \"a\"] ", "1"}) EXPECT_EQ(json_fault(right), "") << right;

@@ -55,13 +55,14 @@ core::Result<std::string> to_utf8(std::string bytes, OtherBytes others) {
     std::string text;
     const auto whole = start.mark_bytes + append_utf16(text, std::string_view(bytes).substr(start.mark_bytes), start.encoding);
     if (whole == bytes.size()) return text;
-    return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " + hex(bytes[whole]) + " is none: save it as UTF-8");
+    return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " + hex(bytes[whole]) +
+                                  " is not valid in it: save it as UTF-8");
   }
   bytes.erase(0, start.mark_bytes);
   const auto* wrong = others == OtherBytes::keep ? nullptr : ::u8_check(bytes_of(bytes), bytes.size());
   if (!wrong) return bytes;
   const auto at = static_cast<std::size_t>(wrong - bytes_of(bytes));
-  return core::invalid_argument(place_in(bytes, at) + ": the byte " + hex(bytes[at]) + " is no UTF-8: save the text as UTF-8");
+  return core::invalid_argument(place_in(bytes, at) + ": the byte " + hex(bytes[at]) + " is not valid UTF-8: save the text as UTF-8");
 }
 
 std::string_view without_ends(std::string_view text, std::string_view before, std::string_view behind) {

@@ -52,7 +52,7 @@ TEST_F(TextFile, LinesMayEndInCarriageReturnsAlone) {
 
 TEST_F(TextFile, WhatIsNoTextIsNamedByItsPlace) {
   put("first\nna\xEFve");
-  EXPECT_THAT(read_text_file(file_, 1000).error().message, HasSubstr("/saved, line 2, column 3: the byte 0xEF is no UTF-8"));
+  EXPECT_THAT(read_text_file(file_, 1000).error().message, HasSubstr("/saved, line 2, column 3: the byte 0xEF is not valid UTF-8"));
   EXPECT_EQ(read_text_file(file_, 1000, OtherBytes::keep).value(), "first\nna\xEFve");
   put("\xFF\xFE" + utf16(u"ab", Encoding::utf16_le) + std::string("\x00\xDC", 2));
   EXPECT_THAT(read_text_file(file_, 1000).error().message, HasSubstr("line 1, column 3: the text is UTF-16 up to here"));

@@ -60,7 +60,7 @@ class AlertService::Postbox {
         longer = kFirstPause;
         continue;
       }
-      log_.write(longer == kFirstPause ? runtime::LogLevel::warning : runtime::LogLevel::debug, "an alert was not taken",
+      log_.write(longer == kFirstPause ? runtime::LogLevel::warning : runtime::LogLevel::debug, "an alert could not be delivered",
                  {{"by", recipient_.name}, {"because", sent.error().message}});
       if (!core::is_transient(sent.error().kind) && sent.error().kind != core::ErrorKind::internal) {
         waiting_.pop_front();  // he will not take it tomorrow either

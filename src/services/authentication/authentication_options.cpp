@@ -27,14 +27,14 @@ runtime::Problems AuthenticationOptions::validate() const {
   runtime::append_problems(problems, "lockout", lockout.validate());
   if (token_issuer.empty() || token_issuer.size() > 200) problems.push_back({"token_issuer", "must be 1 to 200 characters"});
   for (auto& email : administrators)
-    if (!check_email(email)) problems.push_back({"administrators", "\"" + email + "\" is no e-mail address"});
+    if (!check_email(email)) problems.push_back({"administrators", "\"" + email + "\" is not an e-mail address"});
   return problems;
 }
 
 runtime::Problems AuthenticationOptions::validate_for_contract_table() const {
   if (!passwords.uses_argon2() || wide_password_column) return {};
   return {{"passwords.algorithm",
-           "argon2id makes hashes of about 100 characters, which the contract's column users.password varchar(60) does not hold: run the migration "
+           "argon2id hashes have about 100 characters, too many for the column users.password varchar(60): run the migration "
            "schemas/postgres/optional/widen_password.sql once, then set authentication.wide_password_column = true"}};
 }
 

@@ -68,7 +68,7 @@ awaitable<Result<Reply>> AuthenticationService::log_in(core::Credentials credent
   std::string hash = user ? user.value().password_hash : std::string();
   // Decided before the checks, which are made in any case.
   const char* refusal = attempt.refused() ? "locked out" : !user ? "unknown user" : !user.value().active ? "inactive user" : empty ? "empty password"
-                        : !known_hash(hash) ? "the password's hash is of a kind that is not known here" : nullptr;
+                        : !known_hash(hash) ? "the password hash is of an unsupported kind" : nullptr;
   const std::string* right = nullptr;
   for (auto& spelling : spellings) {
     auto matches = co_await parts_.hasher.verify(spelling, hash, context);
@@ -98,14 +98,14 @@ void AuthenticationService::note_failure(Lockout::Attempt& attempt, const std::s
   const auto delay = attempt.failed();
   if (!delay) return;
   // What is nobody's e-mail is not repeated: it may be a password in the wrong field.
-  parts_.log.warning("failed logins: the next must wait", {{"email", known}, {"from", client}, {"seconds", static_cast<double>(delay->count()) / 1000}});
+  parts_.log.warning("repeated failed logins: further attempts are delayed", {{"email", known}, {"from", client}, {"seconds", static_cast<double>(delay->count()) / 1000}});
 }
 
 void AuthenticationService::add_token(Reply& reply, const core::User& user) {
   if (!parts_.tokens) return;
   auto token = parts_.tokens->issue(user, std::chrono::system_clock::now());
   if (token) reply.token = std::move(token.value());
-  else parts_.log.error("a login got no token", {{"error", token.error().detail}});
+  else parts_.log.error("no token could be issued for a login", {{"error", token.error().detail}});
 }
 
 awaitable<Result<bool>> AuthenticationService::is_administrator(core::User user, CallContext context) {
@@ -170,7 +170,7 @@ awaitable<void> AuthenticationService::renew(std::int64_t id, std::string passwo
   renewals_.fetch_sub(1);
   if (!failure) renewed_.add();
   else if (failure->kind != core::ErrorKind::conflict && failure->kind != core::ErrorKind::not_found)
-    parts_.log.warning("a password's hash was not renewed; its next login tries again", {{"user", id}, {"error", failure->message}, {"detail", failure->detail}});
+    parts_.log.warning("a password hash was not upgraded; the next login tries again", {{"user", id}, {"error", failure->message}, {"detail", failure->detail}});
 }
 
 awaitable<void> AuthenticationService::stop() {

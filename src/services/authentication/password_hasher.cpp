@@ -113,7 +113,7 @@ void PasswordHasherOptions::describe(runtime::OptionVisitor& visitor) {
 runtime::Problems PasswordHasherOptions::validate() const {
   auto problems = runtime::check_fields(*this);
   if (!problems.empty() || !uses_argon2()) return problems;
-  if (!argon2_cost().is_bearable()) problems.push_back({"argon2_iterations", "times argon2_memory_kib is more than a login may take: at most 8388608 together"});
+  if (!argon2_cost().is_bearable()) problems.push_back({"argon2_iterations", "times argon2_memory_kib is too much for one login: the product must be at most 8388608"});
   const auto wanted = std::max<std::int64_t>(threads, 1) * argon2_memory_kib;
   if (wanted > max_memory_kib)
     problems.push_back({"max_memory_kib", "must be at least threads times argon2_memory_kib (" + std::to_string(wanted) + "), or hashes would wait for memory"});

@@ -78,7 +78,7 @@ core::Result<std::unique_ptr<Tokens>> Tokens::make(std::string_view key, TokenOp
   }
   const Bio in(BIO_new_mem_buf(key.data(), static_cast<int>(key.size())));
   const Key parsed(in ? PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr) : nullptr);
-  if (!parsed) return core::invalid_argument("the token key is no PEM private key that can be read without a passphrase");
+  if (!parsed) return core::invalid_argument("the token key is not an unencrypted PEM private key");
   if (is_p256(parsed.get())) impl->algorithm = JWT_ALG_ES256;
   else if (EVP_PKEY_get_base_id(parsed.get()) == EVP_PKEY_RSA && EVP_PKEY_get_bits(parsed.get()) >= kMinRsaBits) impl->algorithm = JWT_ALG_RS256;
   else return core::invalid_argument("the token key must be a P-256 key (ES256), an RSA key of 2048 bits or more (RS256), or a secret (HS256)");

@@ -22,7 +22,7 @@ void check_names(Problems& problems, const char* path, const std::vector<std::st
   for (auto it = names.begin(); it != names.end(); ++it) {
     const auto via = core::via_from(*it);
     if (!via || *via == Via::automatic) problems.push_back({path, "\"" + *it + "\" is not one of " + core::list_vias()});
-    else if (std::find(names.begin(), it, *it) != it) problems.push_back({path, "\"" + *it + "\" is there twice"});
+    else if (std::find(names.begin(), it, *it) != it) problems.push_back({path, "\"" + *it + "\" is listed twice"});
   }
 }
 

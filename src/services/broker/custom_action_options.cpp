@@ -23,12 +23,12 @@ constexpr std::string_view kTaken[] = {"hit", "action", "via", "ack", "id"};
 std::string wrong_spelling(std::string_view name) {
   const bool letters = std::all_of(name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_'; });
   if (!letters || name.empty() || !std::isalpha(static_cast<unsigned char>(name.front())) || name.size() > kMaxNameBytes)
-    return "must begin with a letter and hold at most " + std::to_string(kMaxNameBytes) + " letters, digits, - and _";
+    return "must begin with a letter and have at most " + std::to_string(kMaxNameBytes) + " letters, digits, - and _";
   return {};
 }
 
 std::string wrong_name(std::string_view name) {
-  if (core::find_action(name) || std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken)) return "is taken: an action of your own needs another name";
+  if (core::find_action(name) || std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken)) return "is reserved: choose another name for the action";
   return wrong_spelling(name);
 }
 
@@ -66,8 +66,8 @@ bool contains(const std::vector<Via>& vias, Via via) { return std::find(vias.beg
 
 void check_targets(Problems& problems, const std::string& name, const CustomActionOptions& action) {
   if (action.url.empty() == action.to.empty()) {
-    problems.push_back(action.url.empty() ? runtime::Problem{name + ".url", "is required: where the action's service is, e.g. http://127.0.0.1:9000/" + name + "; or name its destinations with `to`"}
-                                          : runtime::Problem{name + ".to", "stands beside url: url names ways to one service, `to` destinations that all get the message"});
+    problems.push_back(action.url.empty() ? runtime::Problem{name + ".url", "is required: the address of the action's service, e.g. http://127.0.0.1:9000/" + name + "; or name its destinations with `to`"}
+                                          : runtime::Problem{name + ".to", "conflicts with url: url lists the transports to one service, and `to` lists destinations that each receive the message"});
     return;
   }
   std::vector<Via> there;
@@ -76,9 +76,9 @@ void check_targets(Problems& problems, const std::string& name, const CustomActi
     if (!target) {
       problems.push_back({name + ".url", target.error().message});
     } else if (contains(there, target.value().via)) {
-      problems.push_back({name + ".url", "has two of " + std::string(core::to_string(target.value().via)) + ": give one of each transport (a host name may have many addresses)"});
+      problems.push_back({name + ".url", "has two addresses for " + std::string(core::to_string(target.value().via)) + ": give one per transport (a host name may resolve to several addresses)"});
     } else if (target.value().via == Via::amqp && target.value().endpoint != "action." + name) {
-      problems.push_back({name + ".url", "the queue's key of this action is amqp:action." + name + ", not \"" + url + "\""});
+      problems.push_back({name + ".url", "the routing key of this action must be amqp:action." + name + ", not \"" + url + "\""});
     } else {
       there.push_back(target.value().via);
     }
@@ -86,27 +86,27 @@ void check_targets(Problems& problems, const std::string& name, const CustomActi
   if (there.empty()) return;
   const auto forbidden = vias_of(action.route.forbidden);
   if (there == std::vector{Via::amqp} && action.route.ack != "accepted")
-    problems.push_back({name + ".ack", "must be accepted: a consumer of the queue answers nobody, so nothing can be called stored"});
+    problems.push_back({name + ".ack", "must be accepted: an external consumer sends no response, so a message can't be reported as stored"});
   if (!contains(there, Via::amqp)) there.push_back(Via::amqp);  // our own queue, then on to the service
   const auto order = vias_of(action.route.ack == "accepted" ? action.route.accepted_order : action.route.stored_order);
   const auto goes = [&](Via via) { return contains(there, via) && !contains(forbidden, via); };
   if (std::none_of(order.begin(), order.end(), goes))
-    problems.push_back({name + (action.route.ack == "accepted" ? ".accepted_order" : ".stored_order"), "names no transport that leads to its url"});
+    problems.push_back({name + (action.route.ack == "accepted" ? ".accepted_order" : ".stored_order"), "names no transport that its url offers"});
 }
 
 void check_webhooks(Problems& problems, const std::string& name, CustomActionOptions action) {
   runtime::append_problems(problems, name, runtime::check_described([&action](runtime::OptionVisitor& v) { action.describe_webhooks(v); }));
   const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& entry) { return entry.url.starts_with("http") || entry.url.starts_with("${"); });
-  if (!to_web && !action.secret_file.empty()) problems.push_back({name + ".secret_file", "signs what goes to https:// or http://, and `to` has none"});
-  if (!to_web && action.public_only) problems.push_back({name + ".public_only", "is of https:// and http://, and `to` has none"});
+  if (!to_web && !action.secret_file.empty()) problems.push_back({name + ".secret_file", "applies only to https:// and http:// destinations, and `to` has none"});
+  if (!to_web && action.public_only) problems.push_back({name + ".public_only", "applies only to https:// and http:// destinations, and `to` has none"});
   const bool is_signed = !action.hook.empty() && action.hook != "open";
-  if (is_signed && action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "is required: the secret that the sender signs with; or hook = \"open\" takes what anybody sends"});
-  if (!is_signed && !action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "wants to know who signs: hook = \"github\", \"stripe\", \"slack\" or \"standard\""});
+  if (is_signed && action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "is required: the secret that the sender signs with; or set hook = \"open\" to accept any sender"});
+  if (!is_signed && !action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "requires a signature scheme: hook = \"github\", \"stripe\", \"slack\" or \"standard\""});
   runtime::append_problems(problems, name + ".hook_hmac", runtime::check_fields(action.hook_hmac));
   if ((action.hook == "hmac") == action.hook_hmac.header.empty()) problems.push_back({name + ".hook_hmac.header", "and hook = \"hmac\" require each other"});
   if (action.hook.empty() && action.hook_max_body_bytes > 0) problems.push_back({name + ".hook_max_body_bytes", "requires hook"});
-  if (action.hook == "open" && action.is_protected) problems.push_back({name + ".hook", "takes what anybody sends, and the action is protected"});
-  if (!action.hook.empty() && contains(vias_of(action.route.forbidden), Via::amqp)) problems.push_back({name + ".hook", "puts its messages into the queue, and amqp is forbidden"});
+  if (action.hook == "open" && action.is_protected) problems.push_back({name + ".hook", "accepts any sender, but the action is protected"});
+  if (!action.hook.empty() && contains(vias_of(action.route.forbidden), Via::amqp)) problems.push_back({name + ".hook", "requires the queue, but amqp is forbidden"});
 }
 
 }  // namespace
@@ -123,7 +123,7 @@ core::Result<ActionTarget> parse_action_target(std::string_view url) {
     return ActionTarget{scheme->via, std::string(url)};
   }
   if (url.starts_with(kKey) && url.size() > kKey.size()) return ActionTarget{Via::amqp, std::string(url.substr(5))};
-  return core::invalid_argument("\"" + std::string(url) + "\" is no address of a service such as http://host:port/path: it begins with " + core::list_schemes() + ", or is amqp:action.<name>");
+  return core::invalid_argument("\"" + std::string(url) + "\" is not a service address such as http://host:port/path: it must begin with " + core::list_schemes() + ", or be amqp:action.<name>");
 }
 
 void HookHmacOptions::describe(runtime::OptionVisitor& v) {

@@ -52,7 +52,7 @@ TEST(CustomActionOptions, TargetsOfEachTransport) {
 
 TEST(CustomActionOptions, WrongNames) {
   for (auto* name : {"auth", "log", "mail", "hit", "action", "via", "ack", "id"})
-    EXPECT_THAT(problem_of("[actions." + std::string(name) + "]\nurl = \"http://a:1/\"\n"), HasSubstr(std::string(name) + ": is taken")) << name;
+    EXPECT_THAT(problem_of("[actions." + std::string(name) + "]\nurl = \"http://a:1/\"\n"), HasSubstr(std::string(name) + ": is reserved")) << name;
   for (auto name : {std::string("1st"), std::string("-a"), std::string("_a"), std::string(49, 'a')})
     EXPECT_THAT(problem_of("[actions." + name + "]\nurl = \"http://a:1/\"\n"), HasSubstr("must begin with a letter")) << name;
   EXPECT_EQ(problem_of("[actions." + std::string(48, 'a') + "]\nurl = \"http://a:1/\"\n"), "");
@@ -68,7 +68,7 @@ TEST(CustomActionOptions, WrongTargets) {
                     "http://a:1/#part", "grpc://a:1/path", "rpc://", "amqp:", "amqp:action.", "amqp://guest@rabbitmq", ""})
     EXPECT_THAT(problem_of("[actions.a]\nurl = [\"" + std::string(url) + "\"]\n"), HasSubstr("a.url: ")) << url;
   EXPECT_THAT(problem_of("[actions.a]\nurl = \"http://a:1/\\r\\nX-Evil: 1\"\n"), HasSubstr("a.url: "));
-  EXPECT_THAT(problem_of("[actions.a]\nurl = [\"http://a:1/\", \"http://b:1/\"]\n"), HasSubstr("has two of http"));
+  EXPECT_THAT(problem_of("[actions.a]\nurl = [\"http://a:1/\", \"http://b:1/\"]\n"), HasSubstr("has two addresses for http"));
   EXPECT_THAT(problem_of("[actions.a]\nurl = \"amqp:action.b\"\nack = \"accepted\"\n"), HasSubstr("amqp:action.a"));
 }
 

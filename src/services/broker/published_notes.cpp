@@ -59,11 +59,11 @@ core::awaitable<void> PublishedNotes::write(Published message) {
     if (auto* answer = std::get_if<0>(&noted)) {
       if (*answer && answer->value() == core::Noted::full) {
         full_.add();
-        if (!notes_full_.exchange(true)) ports_.log.warning("more messages are in RabbitMQ than are followed", {{"setting", "published.max_messages"}});
+        if (!notes_full_.exchange(true)) ports_.log.warning("RabbitMQ has more messages than are tracked", {{"setting", "published.max_messages"}});
         co_return;
       }
       if (*answer) {
-        if (noting_fails_.exchange(false)) ports_.log.info("messages in RabbitMQ are noted again");
+        if (noting_fails_.exchange(false)) ports_.log.info("messages in RabbitMQ are being recorded again");
         notes_full_ = false;
         co_return;
       }
@@ -74,7 +74,7 @@ core::awaitable<void> PublishedNotes::write(Published message) {
   }
   unnoted_.add();
   if (!noting_fails_.exchange(true))
-    ports_.log.warning("messages in RabbitMQ can't be noted: receipts don't know them until they are stored", {{"reason", why}});
+    ports_.log.warning("messages in RabbitMQ can't be recorded: they have no receipt until they are stored", {{"reason", why}});
 }
 
 std::vector<Published> PublishedNotes::being_written(const core::MessageId& id) const {

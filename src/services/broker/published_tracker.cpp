@@ -54,7 +54,7 @@ core::awaitable<void> PublishedTracker::reconcile(milliseconds young, CallContex
     while (co_await pass(young, context) && !stopping_ && !context.expired()) {
     }
   } catch (const std::exception& e) {
-    ports_.log.error("messages in RabbitMQ can't be followed", {{"error", e.what()}});
+    ports_.log.error("messages in RabbitMQ can't be tracked", {{"error", e.what()}});
   }
   passing_ = false;
   passed_.cancel();

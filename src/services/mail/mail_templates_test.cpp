@@ -60,7 +60,7 @@ TEST_F(TemplateFolder, EscapingCanNotBeSwitchedOff) {
 }
 
 TEST_F(TemplateFolder, WhatIsWrongIsNamed) {
-  EXPECT_NE(problem().find("holds no templates"), std::string::npos);
+  EXPECT_NE(problem().find("contains no templates"), std::string::npos);
   write("mail.html", "<p>{{message}}</p>");
   EXPECT_NE(problem().find("/mail.txt can't be read"), std::string::npos);
   write("mail.txt", "{{message");

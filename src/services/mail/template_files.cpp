@@ -85,8 +85,8 @@ bool is_template_name(std::string_view name) {
 
 core::Result<std::map<std::string, TemplateFiles>> read_templates(const std::string& folder) {
   FLEXI_TRY(const auto names, names_in(folder));
-  if (names.empty()) return core::invalid_argument(folder + " holds no templates: put NAME.html and NAME.txt there");
-  if (names.size() > kMaxTemplates) return core::invalid_argument(folder + " holds more than " + std::to_string(kMaxTemplates) + " templates");
+  if (names.empty()) return core::invalid_argument(folder + " contains no templates: put NAME.html and NAME.txt there");
+  if (names.size() > kMaxTemplates) return core::invalid_argument(folder + " contains more than " + std::to_string(kMaxTemplates) + " templates");
   std::map<std::string, TemplateFiles> templates;
   for (const auto& name : names) {
     FLEXI_TRY(auto files, read_pair(folder + "/" + name));

@@ -115,7 +115,7 @@ core::Result<Uri> parse(const std::string& text) {
   const auto login = runtime::read_login(text);
   const auto hint = runtime::advice(login);
   // A part of the password would be taken for host, port and database. (No more is needed of a database's name here than %40 for its own @.)
-  if (login.reading != runtime::UrlLogin::Reading::certain) return core::invalid_argument("is read otherwise than it is meant: " + hint);
+  if (login.reading != runtime::UrlLogin::Reading::certain) return core::invalid_argument("would be misread: " + hint);
   start_driver();
   Uri uri(mongoc_uri_new_with_error(text.c_str(), nullptr));
   if (!uri) return core::invalid_argument("must be a MongoDB URI: mongodb://user:password@host:port/?option=value" + (hint.empty() ? "" : "; " + hint));
@@ -164,7 +164,7 @@ core::Result<std::unique_ptr<Server>> Server::make(const MongoOptions& options) 
   const bool named_by_dns = mongoc_uri_get_srv_hostname(uri.get()) != nullptr;
   std::unique_ptr<Server> server(new Server(std::make_unique<Impl>(Impl{options, std::move(uri), std::move(probe), nullptr})));
   if (!named_by_dns && !server->resolve())
-    return core::invalid_argument("MongoDB's URI asks for what can't be done, such as files for TLS that can't be read");
+    return core::invalid_argument("MongoDB's URI has an option that can't be applied, such as an unreadable TLS file");
   return server;
 }
 

@@ -110,7 +110,7 @@ void Upkeep::watch() {
 }
 
 void Upkeep::tell_of_failure(const core::Error& why) {
-  parts_.log.warning("MongoDB's upkeep failed, it is tried again", {{"error", why.message}, {"detail", why.detail}});
+  parts_.log.warning("MongoDB maintenance failed, and will be retried", {{"error", why.message}, {"detail", why.detail}});
 }
 
 void Upkeep::keep_house() {
@@ -135,7 +135,7 @@ void Upkeep::index(Session& session) {
   // Each abandoned call keeps waiting on the server until the build ends.
   index_pause_ = std::min<std::chrono::milliseconds>(std::max(2 * index_pause_, parts_.options.housekeeping_interval), kLongestIndexPause);
   next_index_ = Clock::now() + index_pause_;
-  if (!told_of_building_) parts_.log.info("MongoDB is making indexes, searches read entry by entry meanwhile", {{"detail", made.error().detail}});
+  if (!told_of_building_) parts_.log.info("MongoDB is building indexes; searches scan all entries until it has finished", {{"detail", made.error().detail}});
   told_of_building_ = true;
 }
 
@@ -152,7 +152,7 @@ Result<void> Upkeep::make_index(Session& session, const std::string& collection,
   if (made || !is_refused(session)) return made;
   // Somebody's own index of the same fields does as well; and one that is refused leaves all others of use.
   if (session.code() != kIndexConflict && session.code() != kIndexKeyConflict)
-    parts_.log.warning("MongoDB made no index", {{"collection", collection}, {"index", name}, {"detail", made.error().detail}});
+    parts_.log.warning("MongoDB did not build an index", {{"collection", collection}, {"index", name}, {"detail", made.error().detail}});
   return core::ok();
 }
 
@@ -196,7 +196,7 @@ Result<void> Upkeep::make_text_index(Session& session) {
   index.document("key", keys).text("name", "flexi_text").text("default_language", "none").text("language_override", "flexi_language");
   auto made = create_index(session, parts_.options.collection, std::move(index));
   if (made || !is_refused(session)) return made;
-  parts_.log.info("MongoDB has no text index, searches match entry by entry", {{"detail", made.error().detail}});
+  parts_.log.info("MongoDB has no text index; searches scan all entries", {{"detail", made.error().detail}});
   return core::ok();
 }
 

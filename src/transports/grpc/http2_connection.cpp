@@ -336,7 +336,7 @@ core::awaitable<void> Http2Connection::write_loop() {
 void Http2Connection::tick(Time now) {
   now_ = now;
   const auto give_up = [&](const char* why) {
-    log_.debug("grpc connection given up", {{"why", why}});
+    log_.debug("grpc connection abandoned", {{"why", why}});
     broken_ = true;
     stream_.close();
     wake_reader_.cancel();

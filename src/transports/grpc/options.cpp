@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 namespace {
 
 void check_pair(runtime::Problems& problems, const std::string& certificate, const std::string& key) {
-  if (certificate.empty() != key.empty()) problems.push_back({certificate.empty() ? "certificate_file" : "key_file", "a certificate and its key go together"});
+  if (certificate.empty() != key.empty()) problems.push_back({certificate.empty() ? "certificate_file" : "key_file", "a certificate and its key must be set together"});
 }
 
 constexpr std::int64_t kMaxWindow = 1 << 30;

@@ -124,8 +124,8 @@ TEST_F(HooksTest, ARequestWithoutAnIdIsKnownByItsSignature) {
 
 TEST_F(HooksTest, AFileThatCantBeUsedIsNamed) {
   const std::pair<HookOptions, const char*> table[] = {{{"a", "github", folder_ + "/none"}, "/none"},
-                                                       {{"a", "github", file("empty", "\n")}, "holds no secret"},
-                                                       {{"a", "github", file("three", "1\n2\n3\n")}, "or two while one is changed"},
+                                                       {{"a", "github", file("empty", "\n")}, "contains no secret"},
+                                                       {{"a", "github", file("three", "1\n2\n3\n")}, "or two during a rotation"},
                                                        {{"a", "standard", file("text", "whsec_no base64!")}, "echo whsec_$(openssl rand -base64 32)"}};
   for (auto& [options, message] : table) {
     Hooks hooks;

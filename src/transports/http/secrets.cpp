@@ -42,11 +42,12 @@ Result<Secrets::Keys> Secrets::read() const {
     }
     if (line.starts_with(kPrefix)) line.remove_prefix(kPrefix.size());
     auto key = runtime::base64_decode_any(line);
-    if (!key || key->empty()) return core::invalid_argument(file_ + " must hold whsec_ and a key as base64; make one: echo whsec_$(openssl rand -base64 32)");
+    if (!key || key->empty())
+      return core::invalid_argument(file_ + " must contain whsec_ and a base64 key; to create one: echo whsec_$(openssl rand -base64 32)");
     keys->push_back(std::move(*key));
   }
-  if (keys->empty()) return core::invalid_argument(file_ + " holds no secret");
-  if (keys->size() > kMost) return core::invalid_argument(file_ + " must hold one secret, or two while one is changed for the other, each in a line");
+  if (keys->empty()) return core::invalid_argument(file_ + " contains no secret");
+  if (keys->size() > kMost) return core::invalid_argument(file_ + " must contain one secret, or two during a rotation, each on its own line");
   return Keys(std::move(keys));
 }
 

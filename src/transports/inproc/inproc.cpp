@@ -206,14 +206,14 @@ class InprocTransport final : public core::Transport {
     {
       std::lock_guard lock(network_->mutex);
       if (!network_->servers.emplace(options_.name, registration).second)
-        return core::unavailable("inproc:" + options_.name + " is in use: another server of this process has that name");
+        return core::unavailable("inproc:" + options_.name + " is already used by another server of this process");
     }
     return std::unique_ptr<core::Server>(std::make_unique<InprocServer>(network_, options_.name, std::move(registration)));
   }
 
   core::Result<std::unique_ptr<core::Client>> connect(std::string endpoint) override {
     if (!endpoint.starts_with(kScheme) || endpoint.size() == kScheme.size())
-      return core::invalid_argument("an in-process endpoint is inproc:<name>, not \"" + endpoint + "\"");
+      return core::invalid_argument("an in-process endpoint must be inproc:<name>, not \"" + endpoint + "\"");
     return std::unique_ptr<core::Client>(std::make_unique<InprocClient>(network_, endpoint.substr(kScheme.size())));
   }
 

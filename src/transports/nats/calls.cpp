@@ -35,7 +35,7 @@ std::string inbox_of_process(std::string_view process_key) {
 Result<Server> server_of(std::string_view url) {
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
   if (endpoint.scheme != "nats" && endpoint.scheme != "natss")
-    return core::invalid_argument("an endpoint is nats://host:port/subject, not \"" + endpoint.name + "\"");
+    return core::invalid_argument("an endpoint must be nats://host:port/subject, not \"" + endpoint.name + "\"");
   if (endpoint.hosts.empty()) return endpoint.wrong("names no server: write nats://host:4222/flexi.logger");
   if (!drivers::nats::libnats.is_there()) return endpoint.wrong("needs a library that is not installed: apt install libnats3.4");
   CommonOptions options;

@@ -149,8 +149,9 @@ bool Messenger::publish(const Connection& connection, const Telegram& telegram) 
 }
 
 void Messenger::note(const Result<void>& attempt) {
-  if (!attempt && attempt.error().message != down_) log_.warning("a NATS server is away", {{"server", server_.name}, {"because", attempt.error().message}});
-  if (attempt && !down_.empty()) log_.info("a NATS server is back", {{"server", server_.name}});
+  if (!attempt && attempt.error().message != down_)
+    log_.warning("a NATS server is unavailable", {{"server", server_.name}, {"because", attempt.error().message}});
+  if (attempt && !down_.empty()) log_.info("a NATS server is available again", {{"server", server_.name}});
   down_ = attempt ? "" : attempt.error().message;
   changed_(attempt);
 }

@@ -43,7 +43,7 @@ class RpcConnector final : public Connector {
 
 core::Result<std::unique_ptr<core::Client>> connect(RpcClientOptions options, Process process, std::string endpoint, runtime::net::Trust trust) {
   const auto scheme = core::scheme_of(endpoint);
-  if (!scheme || scheme->via != core::Via::rpc) return core::invalid_argument("an endpoint is rpc://host:port or gorpc://host:port, not \"" + endpoint + "\"");
+  if (!scheme || scheme->via != core::Via::rpc) return core::invalid_argument("an endpoint must be rpc://host:port or gorpc://host:port, not \"" + endpoint + "\"");
   FLEXI_TRY(auto authority, runtime::net::parse_endpoint(endpoint, scheme->name, scheme->port));
   FLEXI_TRY(trust, runtime::net::trust_in(authority, scheme->secure, std::move(trust)));
   auto name = std::string(scheme->name) + "://" + runtime::net::to_authority(authority);

@@ -179,7 +179,7 @@ class WsConnector final : public Connector {
 
 core::Result<std::unique_ptr<core::Client>> connect(WsClientOptions options, Process process, std::string endpoint, runtime::net::Trust trust) {
   const auto scheme = core::scheme_of(endpoint);
-  if (!scheme || scheme->via != kVia) return core::invalid_argument("an endpoint is ws://host:port, not \"" + endpoint + "\"");
+  if (!scheme || scheme->via != kVia) return core::invalid_argument("an endpoint must be ws://host:port, not \"" + endpoint + "\"");
   FLEXI_TRY(auto authority, runtime::net::parse_endpoint(endpoint, scheme->name, scheme->port));
   FLEXI_TRY(trust, runtime::net::trust_in(authority, scheme->secure, std::move(trust)));
   const auto name = runtime::net::to_authority(authority);

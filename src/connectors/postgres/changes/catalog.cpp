@@ -102,7 +102,7 @@ Result<void> Catalog::check_wal_level() {
   if (rows.integer(0, 1) != 0) return core::unavailable("the server is a standby: changes are read from the primary");
   if (rows.text(0, 0) == "logical") return core::ok();
   return core::invalid_argument("the server's wal_level is " + std::string(rows.text(0, 0)) +
-                                ". This would do, with a restart of the server: ALTER SYSTEM SET wal_level = logical");
+                                ". To fix it, run this and restart the server: ALTER SYSTEM SET wal_level = logical");
 }
 
 Result<CapturedTable> Catalog::table(const std::string& written, bool needs_identity) {
@@ -114,17 +114,16 @@ Result<CapturedTable> Catalog::table(const std::string& written, bool needs_iden
                       rows.integer(0, 5) != 0};
   const auto name = table.quoted();
   if (rows.text(0, 3) != "r" && !table.is_partitioned) return core::invalid_argument(name + " is not a table: name the tables that it reads");
-  if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. This would do: ALTER TABLE " + name + " SET LOGGED");
+  if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
   if (rows.integer(0, 6) == 0)
-    return core::invalid_argument("the role may not read " + name + ". This would do: GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7)));
+    return core::invalid_argument("the role may not read " + name + ". To fix it: GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7)));
   if (needs_identity && !rows.is_null(0, 8))
     return core::invalid_argument(std::string(rows.text(0, 8)) +
                                   " has no replica identity, so publishing it would make the application's UPDATEs and DELETEs fail. Add a primary key that is "
                                   "not deferrable, or run: ALTER TABLE " +
                                   std::string(rows.text(0, 8)) + " REPLICA IDENTITY FULL");
   if (rows.integer(0, 9) != 0)
-    return core::invalid_argument("row-level security would hide rows of " + name + ". This would do: ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) +
-                                  " BYPASSRLS");
+    return core::invalid_argument("row-level security would hide rows of " + name + ". To fix it: ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS");
   FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
   for (int row = 0; row < columns.size(); ++row)
@@ -178,7 +177,7 @@ Result<std::optional<std::set<std::uint32_t>>> Catalog::published_tables(const s
   std::optional<std::set<std::uint32_t>> tables;
   if (rows.size() == 0) return tables;
   if (rows.integer(0, 0) == 0)
-    return core::invalid_argument("the publication leaves out some kinds of changes. This would do: ALTER PUBLICATION " + pg::quoted_name(publication) +
+    return core::invalid_argument("the publication omits some kinds of changes. To fix it: ALTER PUBLICATION " + pg::quoted_name(publication) +
                                   " SET (publish = 'insert, update, delete, truncate')");
   tables.emplace();
   for (int row = 0; row < rows.size(); ++row)

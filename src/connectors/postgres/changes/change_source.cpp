@@ -182,7 +182,7 @@ class ChangeSource final : public core::Source {
     const auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true)"
                                 : "ALTER PUBLICATION " + quoted_name(name) + (is_own ? " SET TABLE " + all : " ADD TABLE " + missing);
     if (!is_own)
-      return core::invalid_argument("the publication does not have all tables (a partitioned one needs publish_via_partition_root). This would do: " + sql);
+      return core::invalid_argument("the publication does not have all tables (a partitioned one needs publish_via_partition_root). To fix it: " + sql);
     FLEXI_TRY(const auto may_create, catalog.ask("SELECT has_database_privilege(current_database(), 'CREATE')"));
     if (std::ranges::all_of(tables, &CapturedTable::is_owned) && (published || may_create.integer(0, 0) != 0)) return sql;
     return core::invalid_argument("the role may not publish these tables. Add ?publication=" + name + " after their owner has run: " + sql);

@@ -85,7 +85,7 @@ void GoServerConnection::work() {
       continue;
     }
     if (step == ServerCodec::Step::malformed && !stream_.broken()) {
-      shard_.shared().log.debug("a Go client's connection is of no more use", {{"client", client_}, {"error", call.problem}});
+      shard_.shared().log.debug("closing a Go client's connection after an error", {{"client", client_}, {"error", call.problem}});
       if (!call.head.method.empty()) refuse(call.head, core::invalid_argument(call.problem));
       codec_->incoming().drop(codec_->incoming().size());
       stream_.end();
