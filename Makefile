@@ -76,8 +76,8 @@ reference: quick ## regenerate the reference of settings, commands, metrics and 
 
 settings: reference
 
-check: deps-test ## the tests under address, undefined-behaviour and thread sanitizer, then each fuzz target for FUZZ_SECONDS
-	@tools/check $(FUZZ_SECONDS)
+check: deps-test ## the tests under the sanitizers, each header alone, and each fuzz target for FUZZ_SECONDS (ARGS="asan tsan headers fuzz" selects)
+	@tools/check $(FUZZ_SECONDS) $(ARGS)
 
 check-style: deps-test $(QUICK)/build.ninja ## layout, mistakes and types of new files (CONTRIBUTING.md says which those are)
 	@tools/check-style $(QUICK)
