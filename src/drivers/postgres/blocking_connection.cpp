@@ -104,9 +104,15 @@ Result<std::string> BlockingConnection::prepared_name(const std::string& sql, st
   return entry.name = std::move(name);
 }
 
-Result<void> BlockingConnection::cache_statements(milliseconds timeout) {
+Result<bool> BlockingConnection::is_direct(milliseconds timeout) {
+  // A pooler reports a process id of its own.
   FLEXI_TRY(const auto session, ask("SELECT pg_backend_pid()::bigint", {}, timeout));
-  if (session.integer(0, 0) == PQbackendPID(impl_->connection.get())) impl_->statements.emplace();
+  return session.integer(0, 0) == PQbackendPID(impl_->connection.get());
+}
+
+Result<void> BlockingConnection::cache_statements(milliseconds timeout) {
+  FLEXI_TRY(const bool direct, is_direct(timeout));
+  if (direct) impl_->statements.emplace();
   return core::ok();
 }
 
@@ -173,9 +179,8 @@ Result<void> BlockingConnection::write_stream(std::string_view message, millisec
 }
 
 Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
-  // A pooler reports a process id of its own.
-  FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false) WHERE pg_backend_pid() = $2::bigint",
-                {number(timeout.count()), number(PQbackendPID(impl_->connection.get()))}, timeout));
+  FLEXI_TRY(const bool direct, is_direct(timeout));
+  if (direct) FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false)", {number(timeout.count())}, timeout));
   return core::ok();
 }
 

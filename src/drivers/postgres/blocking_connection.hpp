@@ -52,6 +52,8 @@ class BlockingConnection {
   struct Impl;
   explicit BlockingConnection(std::unique_ptr<Impl> impl);
   using Deadline = std::chrono::steady_clock::time_point;
+  /// @return whether the session is the server's own, rather than a pooler's
+  core::Result<bool> is_direct(std::chrono::milliseconds timeout);
   /// @return the name under which it is prepared; empty: it is not
   core::Result<std::string> prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline);
   core::Result<void> receive(Deadline deadline, short events);
