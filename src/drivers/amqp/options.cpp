@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/amqp/options.hpp"
 
-#include <amqp.h>
-
 #include <cmath>
 
+#include "drivers/amqp/wire.hpp"
 #include "runtime/text/url_login.hpp"
 
 namespace flexi::drivers::amqp {

@@ -2,8 +2,13 @@
 // Private to this folder's sources: it includes librabbitmq's headers.
 #pragma once
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/framing.h>
+#else
 #include <amqp.h>
 #include <amqp_framing.h>
+#endif
 
 #include <string>
 #include <string_view>

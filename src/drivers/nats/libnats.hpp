@@ -4,13 +4,17 @@
 
 #include <nats/nats.h>
 
+#include <boost/preprocessor/stringize.hpp>
 #include <memory>
 
 #include "runtime/late_library.hpp"
 
+/// The library's soname, and Debian's package, change with each minor version.
+#define FLEXI_LIBNATS_VERSION BOOST_PP_STRINGIZE(NATS_VERSION_MAJOR) "." BOOST_PP_STRINGIZE(NATS_VERSION_MINOR)
+
 namespace flexi::drivers::nats {
 
-FLEXI_OPTIONAL_LIBRARY(libnats, "libnats.so.3.4", "calls over NATS");
+FLEXI_OPTIONAL_LIBRARY(libnats, "libnats.so." FLEXI_LIBNATS_VERSION, "calls over NATS");
 FLEXI_LATE(libnats, natsConnection_Connect);
 FLEXI_LATE(libnats, natsConnection_Destroy);
 FLEXI_LATE(libnats, natsConnection_FlushTimeout);

@@ -37,7 +37,7 @@ Result<Server> server_of(std::string_view url) {
   if (endpoint.scheme != "nats" && endpoint.scheme != "natss")
     return core::invalid_argument("an endpoint must be nats://host:port/subject, not \"" + endpoint.name + "\"");
   if (endpoint.hosts.empty()) return endpoint.wrong("names no server: write nats://host:4222/flexi.logger");
-  if (!drivers::nats::libnats.is_there()) return endpoint.wrong("needs a library that is not installed: apt install libnats3.4");
+  if (!drivers::nats::libnats.is_there()) return endpoint.wrong("needs a library that is not installed: apt install libnats" FLEXI_LIBNATS_VERSION);
   CommonOptions options;
   FLEXI_TRY(endpoint.read_options([&options](runtime::OptionVisitor& v) { options.LoginOptions::describe(v); }));
   return Server::of(endpoint, std::move(options), Server::Subject::one);

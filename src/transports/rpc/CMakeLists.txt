@@ -7,11 +7,18 @@ find_program(CAPNP_CXX_GENERATOR capnpc-c++ REQUIRED)
 # The schema's classes, generated into the build folder.
 set(schema ${CMAKE_SOURCE_DIR}/schemas/flexiconnect.capnp)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+# From version 1.0 on, calls can be cancelled only with an annotation that earlier compilers reject, so it is added to a copy.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${schema})
+file(READ ${schema} schema_text)
+if(CapnProto_VERSION VERSION_GREATER_EQUAL 1.0)
+  string(APPEND schema_text "$Cxx.allowCancellation;\n")
+endif()
+set(schema ${generated}/flexiconnect.capnp)
+file(CONFIGURE OUTPUT ${schema} CONTENT "@schema_text@" @ONLY)
 add_custom_command(
   OUTPUT ${generated}/flexiconnect.capnp.c++ ${generated}/flexiconnect.capnp.h
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
   COMMAND ${CAPNP_COMPILER} compile -o ${CAPNP_CXX_GENERATOR}:${generated}
-          --src-prefix=${CMAKE_SOURCE_DIR}/schemas -I ${CAPNP_INCLUDE_DIRECTORY} ${schema}
+          --src-prefix=${generated} -I ${CAPNP_INCLUDE_DIRECTORY} ${schema}
   DEPENDS ${schema})
 add_library(flexi_rpc_schema STATIC ${generated}/flexiconnect.capnp.c++)
 target_include_directories(flexi_rpc_schema SYSTEM PUBLIC ${generated})

@@ -19,7 +19,9 @@ class Object : public Server {
  protected:
   ~Object() = default;
   kj::Promise<void> answer(auto& context, core::Result<Plan> plan, kj::Maybe<schema::EventSink::Client> events = nullptr) {
+#if CAPNP_VERSION_MAJOR == 0  // later versions take it from the schema
     context.allowCancellation();
+#endif
     context.releaseParams();
     return connection_->answer(std::move(plan), [context](capnp::MessageSize size) mutable { return context.initResults(size); }, kj::mv(events));
   }

@@ -211,7 +211,9 @@ class LoggerObject final : public fc::Logger::Server {
     if (data == "throw") return KJ_EXCEPTION(FAILED, "secret words");
     if (data == "overloaded") return KJ_EXCEPTION(OVERLOADED, "too much");
     if (data == "wait") {
+#if CAPNP_VERSION_MAJOR == 0
       context.allowCancellation();
+#endif
       return kj::Promise<void>(kj::NEVER_DONE).attach(kj::defer([this] { ++dropped_; }));
     }
     auto ok = context.getResults().initOk();
