@@ -12,8 +12,8 @@
 namespace flexi::core {
 
 /// The type that a header had at its source. The value is always its text form ("17", "true"), so systems without types ignore this.
-/// The numbers are stored.
-enum class HeaderType : std::uint8_t { bytes = 0, integer = 1, boolean = 2, real = 3, timestamp = 4, json = 5 };
+/// `opaque`: bytes whose name has no meaning for the destination, although it equals that of a property. The numbers are stored.
+enum class HeaderType : std::uint8_t { bytes = 0, integer = 1, boolean = 2, real = 3, timestamp = 4, json = 5, opaque = 6 };
 
 struct Header {
   std::string_view name;

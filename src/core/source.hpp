@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -48,6 +49,8 @@ class Intake {
   virtual bool push(std::string_view checkpoint = {}) = 0;
   /// How many records the next batch should have at most. 0: push() would block, because commits lag or the action's quota is used up.
   virtual std::size_t capacity() const = 0;
+  /// How many more records will be taken at all, not counting the open batch. None: there is no limit.
+  virtual std::optional<std::uint64_t> remaining() const { return std::nullopt; }
 
   /// How many of the records added during this run are committed, oldest first. Only these may be acknowledged.
   virtual std::uint64_t committed_count() const = 0;

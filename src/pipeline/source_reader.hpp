@@ -45,6 +45,7 @@ class SourceReader final : private core::Intake {
   void report_lost(std::uint64_t count, std::string_view reason) override;
   void report_caught_up() override;
   void report_lag(std::uint64_t records) override { lag_ = records; }
+  std::optional<std::uint64_t> remaining() const override { return spec_.limit == 0 ? std::nullopt : std::optional(records_until_limit()); }
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
   void report_retained(std::uint64_t bytes) override;

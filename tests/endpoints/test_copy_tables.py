@@ -101,13 +101,13 @@ def test_draining_a_missing_table_ends(server, tmp_path):
 
 
 def test_the_servers_output_settings_change_no_value(server, tmp_path):
-    server.run("CREATE TABLE exact (id serial, days daterange, span interval, ratio real)")
-    server.run("INSERT INTO exact VALUES (1, '[2026-04-03,2026-07-06)', '-1 day -2 hours', 1.2345678)")
+    server.run("CREATE TABLE exact (id serial, days daterange, span interval, ratio real, raw bytea)")
+    server.run("INSERT INTO exact VALUES (1, '[2026-04-03,2026-07-06)', '-1 day -2 hours', 1.2345678, 'A')")
     server.run("CREATE ROLE exotic LOGIN SUPERUSER PASSWORD 'secret'")
-    for setting in ("datestyle = 'SQL, DMY'", "intervalstyle = sql_standard", "extra_float_digits = -3"):
+    for setting in ("datestyle = 'SQL, DMY'", "intervalstyle = sql_standard", "extra_float_digits = -3", "bytea_output = escape"):
         server.run(f"ALTER ROLE exotic SET {setting}")
     url = "postgres://exotic:secret@" + server.source("exact").rpartition("@")[2]
-    wanted = {"id": 1, "days": "[2026-04-03,2026-07-06)", "span": "-1 days -02:00:00", "ratio": 1.2345678}
+    wanted = {"id": 1, "days": "[2026-04-03,2026-07-06)", "span": "-1 days -02:00:00", "ratio": 1.2345678, "raw": "\\x41"}
     assert json_lines(run_copy(tmp_path, url, "-", "--peek").stdout) == [wanted]
 
 
@@ -161,3 +161,22 @@ def test_a_misspelt_upsert_key_ends_the_copy(server, tmp_path):
     server.run("CREATE TABLE keyed (id int PRIMARY KEY)")
     (tmp_path / "a.csv").write_text("id\n1\n")
     assert 'names the column "di"' in run_copy(tmp_path, "a.csv", server.destination("keyed") + "?upsert=di", status=1).said
+
+
+def test_rows_that_a_trigger_moves_to_a_child_table_are_stored_once(server, tmp_path):
+    server.run("""
+        CREATE TABLE routed (message_id text UNIQUE, payload json);
+        CREATE TABLE routed_child () INHERITS (routed);
+        CREATE FUNCTION route() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO routed_child VALUES (NEW.*); RETURN NULL; END $$;
+        CREATE TRIGGER route BEFORE INSERT ON routed FOR EACH ROW EXECUTE FUNCTION route()""")
+    kill_behind_a_delivery(tmp_path, server.destination("routed"), [b"%d" % number for number in range(600)])
+    assert server.run("SELECT payload::text::int FROM routed_child") == [(number,) for number in range(600)]
+
+
+@pytest.mark.parametrize(
+    ("option", "status", "said"), [("INCREMENT -1", 1, "has a descending sequence"), ("CACHE 20", 0, " CACHE 1"), ("CYCLE", 0, " NO CYCLE")]
+)
+def test_a_sequence_that_can_skip_rows_is_reported(server, tmp_path, option, status, said):
+    table = "numbered_" + option.split()[0].lower()
+    server.run(f"CREATE TABLE {table} (id int GENERATED ALWAYS AS IDENTITY ({option}), payload json)")
+    assert said in run_copy(tmp_path, server.source(table), "-", "--drain", status=status).said

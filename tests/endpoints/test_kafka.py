@@ -11,7 +11,7 @@ import subprocess
 import pytest
 import running  # noqa: F401, I001  knows where the next ones are
 import kafka_server
-from copying import append_lines, copying, execute_sql
+from copying import append_lines, copying, execute_sql, run_copy
 from kafka_system import ID_HEADER, REAL, Kafka
 from program import BINARY, clean_environment
 from system import Message
@@ -84,6 +84,18 @@ def test_a_group_that_begins_at_the_end_leaves_out_nothing_behind_it(kafka, tmp_
     kafka.put("latest", [Message(b"1"), Message(b"2")])
     with copying(tmp_path, url, f"file://{out}"):
         eventually(lambda: out.exists() and out.read_bytes().split() == [b"1", b"2"], "what came meanwhile is there")
+
+
+def test_begin_latest_applies_only_to_the_first_run(kafka, tmp_path):
+    """A topic that is created again has lost the group's offsets, as one does whose offsets have expired."""
+    kafka.create("expired")
+    kafka.put("expired", [Message(b"0")])
+    url = kafka.source("expired") + "?begin=latest"
+    assert "at that group's position" in run_copy(tmp_path, url, "out", "--drain").said
+    kafka.recreate("expired")
+    kafka.put("expired", [Message(b"1"), Message(b"2")])
+    run_copy(tmp_path, url, "out", "--drain")
+    assert (tmp_path / "out").read_bytes().split() == [b"1", b"2"]
 
 
 def test_what_it_took_and_we_did_not_note_is_not_sent_again(kafka, tmp_path):

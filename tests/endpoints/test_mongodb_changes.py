@@ -132,6 +132,42 @@ def test_documents_are_stored_once_with_their_digits(mongo, tmp_path):
     assert list(mongo.database["prices"].find()) == [{"_id": "a", "sku": "a", "price": bson.Decimal128("2.50")}]
 
 
+def test_invalid_extended_json_is_not_stored_as_another_value(mongo, tmp_path):
+    invalid = [{"$numberDecimal": "19,90"}, {"$numberDecimal": "1" * 40}, {"$numberDouble": "19,90"}, {"$numberDouble": "abc"}, {"$numberLong": "1,5"}]
+    invalid += [{"$oid": "z" * 24}, {"$date": "2026-02-30T00:00:00Z"}, {"$date": "2026-01-01T00:00:00"}]
+    when = datetime.datetime(2026, 1, 1, 0, 0, 0, 123000)
+    valid = [({"$date": text}, when) for text in ("2026-01-01T02:00:00.123+02:00", "2026-01-01T02:00:00.123+0200", "2026-01-01T00:00:00.123456Z")]
+    valid += [
+        ({"$date": "1969-12-31T23:59:59.5Z"}, datetime.datetime(1969, 12, 31, 23, 59, 59, 500000)),
+        ({"$date": "9999-01-01T10:30Z"}, datetime.datetime(9999, 1, 1, 10, 30)),
+    ]
+    valid += [({"$numberDouble": "-Infinity"}, float("-inf")), ({"$numberDecimal": "19.90"}, bson.Decimal128("19.90"))]
+    append_lines(tmp_path / "in.jsonl", [json.dumps({"v": value}).encode() for value in invalid + [value for value, _ in valid]])
+    assert f"{len(invalid)} failed" in run_copy(tmp_path, "in.jsonl", mongo.url("values"), status=1).said
+    assert [document["v"] for document in mongo.database["values"].find().sort("$natural")] == [stored for _, stored in valid]
+
+
+def test_a_time_series_is_refused_as_a_destination(mongo, tmp_path):
+    needs_version(mongo, 5)
+    mongo.database.create_collection("series", timeseries={"timeField": "t"})
+    append_lines(tmp_path / "in.jsonl", [b'{"t":{"$date":"2026-01-01T00:00:00Z"}}'])
+    with copying(tmp_path, f"file://{tmp_path}/in.jsonl", mongo.url("series")) as copy:
+        eventually(lambda: "has no unique _id to prevent duplicates" in copy.said(), "it says why the message waits")
+    assert mongo.database["series"].count_documents({}) == 0
+
+
+@pytest.mark.parametrize("limit", [1, 3])
+def test_a_resumed_snapshot_includes_the_highest_id(mongo, tmp_path, limit):
+    mongo.database[f"edges{limit}"].insert_many([{"_id": key, "n": n} for n, key in enumerate([1, 2, bson.MaxKey()])])
+    for flags in (["--limit", limit], []):
+        run_copy(tmp_path, mongo.url(f"edges{limit}", "follow=no"), "out", "--shape", "payload -> '$.after.n'", *flags)
+    assert (tmp_path / "out").read_text().split() == ["0", "1", "2"]
+
+
+def test_a_copy_of_a_missing_collection_ends(mongo, tmp_path):
+    assert "there is no such collection" in run_copy(tmp_path, mongo.url("missing", "follow=no"), "-", status=1).said
+
+
 def test_documents_become_rows(mongo, shop, tmp_path):
     shop.sql("CREATE TABLE items (id text PRIMARY KEY, at timestamptz, price numeric, n bigint, data bytea, tags text[], whole jsonb)")
     items, born = mongo.database["items"], datetime.datetime(1950, 1, 1, 0, 0, 0, 5000, datetime.UTC)

@@ -118,6 +118,18 @@ def test_a_server_without_qos_1_is_reported(mqtt, tmp_path):
         system.end()
 
 
+def test_a_server_that_retains_nothing_is_reported(mqtt, tmp_path):
+    system = Mqtt(tmp_path)
+    system.extra = "retain_available false\n"
+    system.start()
+    append_lines(tmp_path / "in", [b"1"])
+    try:
+        with copying(tmp_path, f"file://{tmp_path}/in", system.destination("state") + "&retain=yes") as copy:
+            eventually(lambda: "does not retain messages" in copy.said(), "the destination waits")
+    finally:
+        system.end()
+
+
 def test_a_lost_session_is_reported(mqtt, tmp_path):
     mqtt.create("forgotten")
     with copying(tmp_path, mqtt.source("forgotten"), f"file://{tmp_path}/out.jsonl") as copy:

@@ -6,7 +6,7 @@ import json
 
 import pytest
 import running  # noqa: F401, I001  first: it extends the import path
-from copying import append_lines, copying, kill_behind_a_delivery
+from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from frozen_server import stop_while_frozen
 from system import Message
 from test_nats import lines, nats, numbered, serving  # noqa: F401
@@ -85,6 +85,33 @@ def test_a_source_respects_the_limits_of_its_consumer(nats, tmp_path, limits):
     create_team(nats, **limits)
     nats.put("orders", numbered(100))
     assert "can't be read" not in read_until(tmp_path, nats.source("orders") + "?group=team", numbered(100))
+
+
+@pytest.mark.parametrize("setting", [{"headers_only": True}, {"ack_policy": "none"}, {"max_deliver": 1}], ids=" ".join)
+def test_a_consumer_that_would_lose_messages_is_refused(nats, tmp_path, setting):
+    create_stream(nats)
+    create_team(nats, **setting)
+    nats.put("orders", numbered(3))
+    assert next(iter(setting)) in run_copy(tmp_path, nats.source("orders") + "?group=team", "-", "--drain", status=1).said
+    assert api(nats, "CONSUMER.INFO.orders.team")["num_pending"] == 3
+
+
+@pytest.mark.parametrize(("setting", "warning"), [({"max_deliver": 5, "filter_subject": "orders"}, "max_deliver 5"), ({}, "no filter_subject")])
+def test_a_risky_consumer_is_reported(nats, tmp_path, setting, warning):
+    create_stream(nats, subjects=["orders", "other"])
+    create_team(nats, **setting)
+    nats.put("orders", numbered(3))
+    done = run_copy(tmp_path, nats.source("orders") + "?group=team", "-", "--drain")
+    assert warning in done.said and done.stdout.split() == bodies(numbered(3))
+
+
+def test_restart_leaves_the_copy_of_a_work_queue_intact(nats, tmp_path):
+    create_stream(nats, retention="workqueue")
+    nats.put("orders", numbered(4))
+    run_copy(tmp_path, nats.source("orders"), "out", "--limit", 2)
+    assert "cannot be peeked or read again" in run_copy(tmp_path, nats.source("orders"), "out", "--restart", status=1).said
+    run_copy(tmp_path, nats.source("orders"), "out", "--drain")
+    assert lines(tmp_path / "out") == bodies(numbered(4))
 
 
 def test_joining_a_group_leaves_other_members_alone(nats, tmp_path):

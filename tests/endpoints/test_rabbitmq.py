@@ -9,7 +9,7 @@ import time
 import pika
 import pytest
 import running  # noqa: F401, I001  where the next ones are
-from copying import append_lines, copying
+from copying import append_lines, copying, run_copy
 from gate import Gate
 from program import BINARY, clean_environment
 from waiting import eventually
@@ -168,6 +168,7 @@ def test_while_rabbitmq_takes_nothing_messages_wait(own_rabbitmq, tmp_path):
 
 def test_properties_and_header_types_are_kept_between_queues(vhost, channel, tmp_path):
     headers = {"text": "17", "number": -17, "flag": True, "null": None, "time": datetime.datetime(2020, 1, 2), "table": {"list": [1, "b", None]}}
+    headers |= {"type": "a header", "reply-to": 5, "correlation-id": "another header"}  # named like properties
     texts = {name: name for name in ("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id")}
     sent = pika.BasicProperties(headers=headers, priority=7, expiration="600000", timestamp=1_700_000_000, delivery_mode=2, **texts)
     for queue in ("in", "out"):
@@ -217,6 +218,33 @@ def test_a_full_buffer_consumes_nothing(vhost, channel, tmp_path):
     with copying(*arguments, settings=settings):
         eventually(lambda: depth(channel, "out") >= 200, "all messages have arrived")
     assert sorted(drain(channel, "out"), key=int) == numbers(0, 200)
+
+
+@pytest.mark.parametrize(("limit", "prefetch"), [(1, 1000), (7, 3)])
+def test_a_limit_does_not_use_up_the_deliveries_of_later_messages(vhost, channel, tmp_path, limit, prefetch):
+    channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": 1})
+    channel.confirm_delivery()
+    publish(channel, "orders", numbers(0, 40))
+    for _ in range(4):
+        run_copy(tmp_path, f"{vhost.url}?queue=orders&prefetch={prefetch}", "out", "--limit", limit)
+    assert lines(tmp_path / "out") == numbers(0, 4 * limit)
+    assert channel.basic_get("orders", auto_ack=True)[0].redelivered is False
+    assert drain(channel, "orders") == numbers(4 * limit + 1, 40)
+
+
+def test_a_copy_below_its_limit_acknowledges_while_it_waits(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True)
+    publish(channel, "orders", numbers(0, 3))
+    with Gate(("127.0.0.1", vhost.port)) as gate:
+        command = [BINARY, "copy", f"{vhost.url_of(vhost.name, gate.port)}?queue=orders", "out", "--limit", "5"]
+        with subprocess.Popen(command, cwd=tmp_path, env=clean_environment({}), stderr=subprocess.DEVNULL) as copy:
+            try:
+                eventually(lambda: gate.connections > 1, "it has subscribed again", seconds=30)
+                publish(channel, "orders", numbers(3, 8))
+                assert copy.wait(30) == 0
+            finally:
+                copy.kill()
+    assert (lines(tmp_path / "out"), drain(channel, "orders")) == (numbers(0, 5), numbers(5, 8))
 
 
 def test_large_messages_are_read_in_bounded_batches(vhost, channel, tmp_path):

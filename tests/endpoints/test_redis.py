@@ -93,6 +93,26 @@ def test_a_server_that_may_forget_is_told_of(server, tmp_path):
     server.client.config_set("appendfsync", "everysec")
     assert "is there, but it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
     server.client.config_set("appendfsync", "always")
+    server.client.config_set("maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
+    assert "maxmemory-policy is allkeys-lru, not noeviction" in said()
+    server.client.config_set("maxmemory", "0", "maxmemory-policy", "noeviction")
+
+
+def test_skipped_ids_are_counted(server, tmp_path):
+    append_lines(tmp_path / "in", bodies(5))
+    assert "already there" not in run_copy(tmp_path, "in", server.destination("skipped")).said
+    assert "5 already there" in run_copy(tmp_path, "in", server.destination("skipped"), "--restart").said
+
+
+def test_a_source_adapts_to_the_servers_output_limit(server, tmp_path):
+    entries = [body.ljust(2000) for body in bodies(1500)]
+    server.put("buffered", [Message(body) for body in entries])
+    server.client.config_set("client-output-buffer-limit", "normal 1mb 0 0")
+    try:
+        run_copy(tmp_path, server.source("buffered"), "out", "--drain")
+    finally:
+        server.client.config_set("client-output-buffer-limit", "normal 0 0 0")
+    assert lines(tmp_path / "out") == entries
 
 
 def test_login_and_certificate(tmp_path):

@@ -71,6 +71,16 @@ def own_database(own_mongodb):
     client.close()
 
 
+def test_a_unique_index_refuses_only_the_conflicting_entry(flexi, log_database):
+    if log_database.server.is_ferretdb:
+        pytest.skip("FerretDB does not say which index a document violates")
+    log_database.logs.create_index("data", unique=True)
+    with flexi.client() as client:
+        envelope(post_log(client, "event", "same", **DIRECT), 202)
+        assert "violates a unique index" in envelope(post_log(client, "event", "same", **DIRECT), 400)["message"]
+        envelope(post_log(client, "event", "other", **DIRECT), 202)
+
+
 def test_documents_of_another_client_are_served_unchanged(flexi, log_database):
     when = datetime.datetime(2023, 11, 14, 22, 13, 20, 123000, UTC)
     documents = [{"_id": bson.ObjectId(), "name": "go" if i % 2 else "event", "data": f"written by Go, number {i}: <b>Zoë 李</b>", "created_at": when + datetime.timedelta(seconds=i),

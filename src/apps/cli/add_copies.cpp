@@ -82,7 +82,8 @@ void add_copy(Commands& commands) {
   command.add_option("--when", request.when, "Deliver only the messages for which this SQL expression is true");
   command.add_option("--shape", request.shape, "Deliver the value of this SQL expression instead of the message");
   command.add_flag("--drain", request.drain, "End once the source has nothing more");
-  command.add_option("--limit", request.limit, "End after reading this many messages")->check(CLI::PositiveNumber);
+  command.add_option("--limit", request.limit, "End after reading this many messages")
+      ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 53).description("POSITIVE"));
   auto* peek = command.add_flag("--peek", request.peek, "Read what the source has now, and change no position");
   auto* restart = command.add_flag("--restart", request.restart, "Forget earlier runs, and copy the source again from its beginning")->excludes(peek);
   command.add_option("--rejects", request.rejects, "Write the failed messages and their reasons to this file, as JSON Lines")->type_name("FILE");

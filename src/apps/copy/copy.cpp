@@ -20,6 +20,8 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
   else if (state.is_temporary()) return;
   else if (request.restart && addresses.journalled_outputs().size() < addresses.action.to.size())
     observer.notice("starting from the beginning; destinations that recognise a message's id still skip it" + kept);
+  else if (state.is_fresh() && addresses.has_reader_group && !request.restart)
+    observer.notice("starting; if the server already has this copy's consumer group, at that group's position" + kept);
   else if (state.is_fresh()) observer.notice((addresses.can_restart ? "starting from the beginning" : "starting") + kept);
   else if (!addresses.source_path && !addresses.reads_stdin) observer.notice("resuming where the last run stopped" + kept);
 }

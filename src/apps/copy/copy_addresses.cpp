@@ -132,6 +132,13 @@ Result<void> check_upsert_keys(const CopyAddresses& addresses) {
   return core::ok();
 }
 
+/// Asks the server before the state is deleted: a source that keeps no history would be left with a group that it cannot read.
+Result<void> check_history(const CopyAddresses& addresses) {
+  FLEXI_TRY(const auto opened, open_source(addresses.from(), "flexiconnect-peek", true));
+  if (const auto probed = opened.source->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument) return probed.error();
+  return core::ok();
+}
+
 }  // namespace
 
 Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
@@ -154,14 +161,15 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   addresses.reads_stdin = source.scheme == "file" && source.path == "-";
   addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
   addresses.writes_stdout = std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
-  addresses.can_restart =
-      !is_pipe &&
-      (connector.position == Connector::Position::checkpoint || (connector.position == Connector::Position::reader_group && !option_of(source, "group")));
+  addresses.has_reader_group = connector.position == Connector::Position::reader_group;
+  addresses.is_finite = source.scheme == "file" || (option_of(source, "follow") && !addresses.follows);
+  addresses.can_restart = !is_pipe && (connector.position == Connector::Position::checkpoint || (addresses.has_reader_group && !option_of(source, "group")));
   if (request.peek && (!connector.can_peek || (is_pipe && !addresses.reads_stdin)))
     return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a few messages, use --limit without --peek");
   if (request.restart && !addresses.can_restart)
     return source.wrong(option_of(source, "group") ? "--restart does not move a group that others may share: name a new group instead"
                                                    : "cannot be read again, so --restart does not apply");
+  FLEXI_TRY(request.restart && addresses.has_reader_group ? check_history(addresses) : core::ok());
   FLEXI_TRY(check_files(request, addresses));
   FLEXI_TRY(check_upsert_keys(addresses));
   return addresses;

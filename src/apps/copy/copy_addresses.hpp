@@ -15,6 +15,8 @@ struct CopyAddresses {
   services::broker::CustomActionOptions action{};
   std::optional<std::string> source_path{};  ///< file_path_of() the source
   bool reads_stdin = false, follows = false, can_restart = false;
+  bool has_reader_group = false;  ///< the server keeps the source's position
+  bool is_finite = false;         ///< the source is a file, or ends by itself
   bool writes_stdout = false;
 
   /// Turns plain paths into addresses, and refuses what cannot work.

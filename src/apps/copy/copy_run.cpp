@@ -135,7 +135,7 @@ class CopyRun {
   Copied::End find_end(const pipeline::Status& status, bool interrupted) {
     const auto& source = status.sources.at(0);
     if (source.state == pipeline::SourceStatus::State::ended) return Copied::End::complete;
-    const bool must_end = request_.drain || request_.peek || addresses_.from().starts_with("file:") || addresses_.reads_stdin;
+    const bool must_end = request_.drain || request_.peek || addresses_.is_finite;
     if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end) source_failure_ = source.reason;
     const bool is_stuck = status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
     if (is_stuck) source_failure_ = "the failed messages have reached queue.max_messages or queue.max_bytes";

@@ -134,7 +134,8 @@ amqp_field_value_t field_of(const core::Header& header, Pool& pool) {
   if (!header.value) return {AMQP_FIELD_KIND_VOID, {}};
   const auto text = *header.value;
   switch (header.type) {
-    case HeaderType::bytes: break;
+    case HeaderType::bytes:
+    case HeaderType::opaque: break;
     case HeaderType::boolean:
       if (text == "true" || text == "false") return {AMQP_FIELD_KIND_BOOLEAN, {.boolean = text == "true"}};
       break;

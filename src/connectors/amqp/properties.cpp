@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/amqp/properties.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <span>
 #include <variant>
@@ -62,7 +63,7 @@ bool set_property(amqp_basic_properties_t& properties, const core::Header& heade
     return priority.has_value();
   }
   for (const auto& property : kAllProperties) {
-    if (header.name != property.header) continue;
+    if (header.name != property.header || header.type != core::HeaderType::bytes) continue;
     properties.*property.sent = bytes_of(*header.value);
     properties._flags |= property.flag;
     return true;
@@ -81,9 +82,12 @@ core::Record RecordDecoder::record_of(const Message& message, std::string_view k
   if (all_properties_ && flags & AMQP_BASIC_PRIORITY_FLAG)
     core::append_header(headers_, {kPriorityHeader, std::to_string(properties->priority), core::HeaderType::integer});
   if (flags & AMQP_BASIC_HEADERS_FLAG) {
-    for (const auto& entry : std::span(properties->headers.entries, properties->headers.num_entries))
-      if (const auto header = header_of(entry, text_); !is_delivery_counter(header.name) && !is_broker_instruction(header))
-        core::append_header(headers_, header);
+    for (const auto& entry : std::span(properties->headers.entries, properties->headers.num_entries)) {
+      auto header = header_of(entry, text_);
+      if (header.type == core::HeaderType::bytes && std::ranges::count(kCommonProperties, header.name, &TextProperty::header) > 0)
+        header.type = core::HeaderType::opaque;
+      if (!is_delivery_counter(header.name) && !is_broker_instruction(header)) core::append_header(headers_, header);
+    }
   }
   auto record = record_with(message, key, headers_);
   if (message.timestamp > 0 && message.timestamp < seconds_of(core::Timestamp::max())) record.event_time += std::chrono::seconds(message.timestamp);

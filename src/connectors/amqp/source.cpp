@@ -3,6 +3,7 @@
 //
 // Invariants: a delivery is acknowledged only after the intake has committed it. Nothing is consumed until the intake has capacity, because
 //   every delivery counts towards a quorum queue's delivery limit. While the intake is full, heartbeats continue and at most one batch is held.
+//   For the same reason, a queue never delivers more than the intake's limit: the last acknowledgements follow the end of the subscription.
 // Format: the dedup key is the sender's message_id. Only streams have a checkpoint: see stream_position.hpp.
 // Recovery: queues redeliver what was not acknowledged.
 
@@ -27,16 +28,21 @@ namespace {
 
 constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000}, kSilenceWhenDrained{500};
 
+/// RabbitMQ closes a channel that holds a delivery for longer than its consumer_timeout, at least a minute.
+constexpr std::chrono::seconds kMaxWithholding{10};
+constexpr std::string_view kConsumerTag = "flexiconnect";
+
 struct SourceOptions {
   std::int64_t prefetch = 1000;
   std::string begin = "latest", properties = "common";
 };
 
-/// One run of the source.
+/// One consumer on one connection. Everything added to the intake so far must be committed.
 class Subscription final : private drivers::amqp::ChannelUser {
  public:
   Subscription(const Address& address, const SourceOptions& options, core::Intake& intake)
-      : address_(address), options_(options), intake_(intake), decoder_(options.properties == "all"), channel_(address, *this) {}
+      : address_(address), options_(options), intake_(intake), committed_before_(intake.committed_count()), limit_(intake.remaining().value_or(UINT64_MAX)),
+        prefetch_(std::min<std::uint64_t>(options.prefetch, limit_)), decoder_(options.properties == "all"), channel_(address, *this) {}
 
   Result<void> run() {
     if (auto subscribed = subscribe()) {
@@ -49,6 +55,9 @@ class Subscription final : private drivers::amqp::ChannelUser {
     channel_.close();
     return *ended_;
   }
+
+  /// It has ended only to send the acknowledgements that it withheld.
+  bool needs_renewal() const { return needs_renewal_; }
 
  private:
   /// AMQP has no query for a queue's type, but only streams accept an offset.
@@ -80,23 +89,25 @@ class Subscription final : private drivers::amqp::ChannelUser {
   Result<MethodReply> consume(amqp_table_t arguments) {
     const auto running = [this] { return !intake_.stopping(); };
     FLEXI_TRY(channel_.open(running));
-    amqp_basic_qos_t qos{0, static_cast<std::uint16_t>(options_.prefetch), 0};
+    amqp_basic_qos_t qos{0, static_cast<std::uint16_t>(prefetch_), 0};
     FLEXI_TRY(channel_.call(AMQP_BASIC_QOS_METHOD, &qos, running));
-    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .arguments = arguments};
+    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .consumer_tag = bytes_of(kConsumerTag), .arguments = arguments};
     return channel_.call(AMQP_BASIC_CONSUME_METHOD, &request, running);
   }
 
   void read() {
     const auto resume_deadline = Clock::now() + kResumeTimeout;
-    auto last_activity = Clock::now();
+    auto last_activity = Clock::now(), last_settled = last_activity;
     // A commit cannot interrupt a wait for the socket, so the waits are short while there is progress.
-    for (auto timeout = kShortestPoll; !ended_ && channel_.is_open() && !intake_.stopping();) {
-      const bool pushed = push(), acknowledged = acknowledge();
+    for (auto timeout = kShortestPoll; !ended_ && !needs_renewal_ && channel_.is_open() && !intake_.stopping();) {
+      const bool pushed = push(), acknowledged = acknowledge(stream_ ? UINT64_MAX : limit_ - prefetch_);
       timeout = pushed || acknowledged ? kShortestPoll : std::min(timeout * 2, kLongestPoll);
-      const bool window_full = !must_push_ && std::ssize(tags_) >= options_.prefetch;
-      if (window_full) intake_.wait_committed(acknowledged_ + 1, timeout);
+      const bool window_full = !must_push_ && tags_.size() >= prefetch_;
+      if (window_full) intake_.wait_committed(committed_before_ + acknowledged_ + 1, timeout);
       channel_.poll(window_full ? std::chrono::milliseconds() : timeout);
-      if (!tags_.empty()) last_activity = Clock::now();
+      if (has_uncommitted()) last_activity = Clock::now();
+      if (tags_.empty() || stream_ || acknowledged_ < limit_ - prefetch_) last_settled = Clock::now();
+      needs_renewal_ = !has_uncommitted() && Clock::now() > last_settled + kMaxWithholding;
       if (intake_.is_draining() && Clock::now() > last_activity + kSilenceWhenDrained && is_drained()) intake_.report_caught_up();
       // RabbitMQ accepts an offset beyond the end of a stream, and silently waits for it.
       if (stream_ && stream_->kind == StreamPosition::Kind::after && !resumed_ && Clock::now() > resume_deadline)
@@ -108,15 +119,21 @@ class Subscription final : private drivers::amqp::ChannelUser {
     if (channel_.is_open() && must_push_ && intake_.stopping()) intake_.flush(kFlushTimeout);  // makes room for the last batch
     if (channel_.is_open()) push();  // otherwise the open batch is redelivered anyway
     intake_.flush(kFlushTimeout);
-    if (channel_.is_open()) acknowledge();
+    if (!channel_.is_open()) return;
+    amqp_basic_cancel_t cancel{.consumer_tag = bytes_of(kConsumerTag), .nowait = 1};
+    channel_.connection().send(BlockingChannel::kNumber, AMQP_BASIC_CANCEL_METHOD, &cancel);
+    acknowledge(UINT64_MAX);
   }
 
   /// A stream's count includes what has been read, so there the silence must suffice.
   bool is_drained() {
     amqp_queue_declare_t declare{.queue = bytes_of(address_.queue), .passive = 1};
     const auto reply = channel_.call(AMQP_QUEUE_DECLARE_METHOD, &declare, [this] { return !intake_.stopping(); });
-    return reply && !reply.value().refused() && (stream_ || reply.value().messages == 0) && tags_.empty();
+    return reply && !reply.value().refused() && (stream_ || reply.value().messages == 0) && !has_uncommitted();
   }
+
+  bool has_uncommitted() const { return acknowledged_ + tags_.size() > committed_count(); }
+  std::uint64_t committed_count() const { return intake_.committed_count() - committed_before_; }
 
   bool push() {
     if (!must_push_ || intake_.capacity() == 0) return false;
@@ -126,8 +143,9 @@ class Subscription final : private drivers::amqp::ChannelUser {
     return true;
   }
 
-  bool acknowledge() {
-    const auto count = intake_.committed_count() - acknowledged_;
+  /// Each acknowledgement lets the broker send another message. @param up_to how many of this subscription's records may be acknowledged
+  bool acknowledge(std::uint64_t up_to) {
+    const auto count = std::min(committed_count(), up_to) - acknowledged_;
     if (count == 0) return false;
     channel_.connection().ack(BlockingChannel::kNumber, tags_[count - 1], true);
     tags_.erase(tags_.begin(), tags_.begin() + static_cast<std::ptrdiff_t>(count));
@@ -189,10 +207,12 @@ class Subscription final : private drivers::amqp::ChannelUser {
   const Address& address_;
   const SourceOptions& options_;
   core::Intake& intake_;
+  const std::uint64_t committed_before_, limit_, prefetch_;
   RecordDecoder decoder_;
   std::optional<StreamPosition> stream_;  ///< none: the queue is not a stream
   bool resumed_ = false;
   bool must_push_ = false;
+  bool needs_renewal_ = false;
   std::deque<std::uint64_t> tags_;  ///< of the records that are added and not acknowledged
   std::uint64_t acknowledged_ = 0;
   std::optional<core::Error> ended_;  ///< once set, deliveries are ignored
@@ -205,11 +225,14 @@ class QueueSource final : public core::Source {
   QueueSource(Address address, SourceOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
   Result<void> run(core::Intake& intake) override {
-    while (intake.capacity() == 0)
-      if (!intake.sleep(kLongestPoll)) return core::ok();
-    auto result = Subscription(address_, options_, intake).run();
-    if (intake.stopping() || (!result && result.error().kind == core::ErrorKind::unimplemented)) return core::ok();
-    return result;
+    for (;;) {
+      while (intake.capacity() == 0)
+        if (!intake.sleep(kLongestPoll)) return core::ok();
+      Subscription subscription(address_, options_, intake);
+      auto result = subscription.run();
+      if (intake.stopping() || (!result && result.error().kind == core::ErrorKind::unimplemented)) return core::ok();
+      if (!subscription.needs_renewal()) return result;
+    }
   }
   bool redelivers() const override { return true; }
   Result<std::string> probe() override { return BlockingChannel::probe(address_); }

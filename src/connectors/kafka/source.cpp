@@ -3,7 +3,8 @@
 //
 // Invariants: Kafka holds the position, and is at most Intake::kMaxUnacknowledged records behind the intake. Rebalances are handled between
 //   batches, so no record is added after its partition was given up.
-// Format: the dedup key is "PARTITION OFFSET TIMESTAMP"; the timestamp distinguishes the records of a recreated topic. There is no checkpoint.
+// Format: the dedup key is "PARTITION OFFSET TIMESTAMP"; the timestamp distinguishes the records of a recreated topic.
+//   With begin=latest, the checkpoint is "begun" once the group has offsets. Partitions that lack one after that are read from their start.
 // Recovery: reading resumes at the group's offsets, and the intake drops the redeliveries.
 
 #include <algorithm>
@@ -24,6 +25,7 @@ using core::Result;
 namespace {
 
 constexpr std::chrono::milliseconds kCommitInterval{250}, kTopicCheckInterval{5'000}, kJoinTimeout{5'000}, kGroupTimeout{3'000};
+constexpr std::string_view kBegun = "begun";
 
 /// One run of the source.
 class GroupMember {
@@ -159,6 +161,7 @@ class GroupMember {
     const bool urgent = unacknowledged() >= core::Intake::kMaxUnacknowledged * 3 / 4;
     if (!urgent && Clock::now() - committed_at_ < (group_.has_staged() ? kCommitInterval : kTopicCheckInterval)) return core::ok();
     auto result = commit();
+    if (result && !next_.empty() && latest_below_ > 0 && !peek_ && intake_.push(kBegun)) latest_below_ = 0;
     // Reading continues through a change of coordinator or a rebalance, as long as the redeliveries would be recognised.
     if (!result && result.error().kind == core::ErrorKind::unavailable && unacknowledged() < core::Intake::kMaxUnacknowledged) return core::ok();
     return result;
@@ -249,6 +252,7 @@ class KafkaSource final : public core::Source {
       : address_(std::move(address)), peek_(peek), latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {}
 
   Result<void> run(core::Intake& intake) override {
+    if (intake.checkpoint() == kBegun) latest_below_ = 0;
     auto result = GroupMember(address_, intake, latest_below_, peek_).run();
     if (intake.stopping()) return core::ok();
     return result;

@@ -16,16 +16,26 @@ using core::Result;
 
 namespace {
 
+/// In this form, listing needs no privilege beyond one on the collection itself.
+Result<void> check_collection(Connection& connection, const Address& address) {
+  Document command;
+  command.int32("listCollections", 1).document("filter", Document().text("name", address.collection));
+  Cursor cursor(connection, "$cmd.listCollections");
+  FLEXI_TRY(cursor.open(command.boolean("nameOnly", true).boolean("authorizedCollections", true)));
+  for (const auto& found : cursor.batch())
+    if (const auto type = found["type"].bytes(); type == "timeseries" || type == "view")
+      return core::invalid_argument(address.name + " is a " + std::string(type) + ", which has no unique _id to prevent duplicates: name an ordinary collection");
+  return core::ok();
+}
+
 class CollectionDestination final : public core::Destination {
  public:
   CollectionDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)), converter_(options_.fractions == "decimal") {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    if (!connection_) {
-      FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
-    }
-    auto result = store(convert(delivery.records));
+    auto result = connection_ ? core::ok() : connect();
+    if (result) result = store(convert(delivery.records));
     if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
@@ -38,6 +48,11 @@ class CollectionDestination final : public core::Destination {
     core::Outgoing* outgoing;
     Document document;
   };
+
+  Result<void> connect() {
+    FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
+    return check_collection(*connection_, address_);
+  }
 
   /// The first records, as many as fit into one command.
   std::vector<Pending> convert(std::span<core::Outgoing> records) {
@@ -140,7 +155,7 @@ class CollectionDestination final : public core::Destination {
 
 Result<std::string> probe_destination(const Address& address) {
   FLEXI_TRY(const auto connection, Connection::open(address, std::chrono::seconds(2)));
-  FLEXI_TRY(connection->run(Document().int32("listCollections", 1).boolean("nameOnly", true).boolean("authorizedCollections", true)));
+  FLEXI_TRY(check_collection(*connection, address));
   return std::string();
 }
 

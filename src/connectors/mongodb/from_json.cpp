@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "connectors/mongodb/extended_json.hpp"
+#include "connectors/mongodb/wrapped_values.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
@@ -19,33 +20,15 @@ namespace {
 
 constexpr int kMaxNesting = 100;  ///< MongoDB's limit
 
-/// "-0.0120e5" → "12"
-std::string significant_digits(std::string_view number) {
-  std::string digits;
-  std::ranges::copy_if(number.substr(0, number.find_first_of("eE")), std::back_inserter(digits), [](char c) { return c >= '0' && c <= '9'; });
-  digits.erase(digits.find_last_not_of('0') + 1).erase(0, digits.find_first_not_of('0'));
-  return digits;
-}
-
-/// None unless the double is written with the same digits again.
-std::optional<double> exact_double(std::string_view text) {
-  double number = 0;
-  if (std::from_chars(text.begin(), text.end(), number).ec != std::errc()) return std::nullopt;
-  char buffer[32];
-  const std::string_view shortest(buffer, std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific).ptr);
-  return significant_digits(shortest) == significant_digits(text) ? std::optional(number) : std::nullopt;
-}
-
 void append_json_number(Document& to, const std::string& name, std::string_view text, bool decimal_fractions) {
   const bool is_integer = text.find_first_of(".eE") == text.npos;
   std::int64_t integer = 0;
-  bson_decimal128_t decimal{};
   if (is_integer && std::from_chars(text.begin(), text.end(), integer).ec == std::errc()) {
     std::in_range<std::int32_t>(integer) ? to.int32(name, static_cast<std::int32_t>(integer)) : to.int64(name, integer);
   } else if (const auto number = is_integer || decimal_fractions ? std::nullopt : exact_double(text)) {
     bson_append_double(to.get(), name.c_str(), -1, *number);
-  } else if (significant_digits(text).size() <= 34 && text.size() < 100 && bson_decimal128_from_string(std::string(text).c_str(), &decimal)) {
-    bson_append_decimal128(to.get(), name.c_str(), -1, &decimal);
+  } else if (const auto decimal = exact_decimal(text)) {
+    bson_append_decimal128(to.get(), name.c_str(), -1, &*decimal);
   } else {
     to.text(name, text);
   }
@@ -58,28 +41,7 @@ bool starts_like_wrapper(const char* object) {
   return is_wrapper_name({name + 1, std::strcspn(name + 1, "\"")});
 }
 
-Result<void> append_wrapped(Document& to, const std::string& name, std::string_view wrapper) {
-  const auto json = "{\"v\":" + std::string(wrapper) + "}";
-  bson_t parsed;
-  bson_error_t error{};
-  if (!bson_init_from_json(&parsed, json.data(), std::ssize(json), &error))
-    return core::invalid_argument("the field \"" + name + "\" is not valid Extended JSON: " + error.message);
-  const auto value = View{{reinterpret_cast<const char*>(bson_get_data(&parsed)), parsed.len}}.first();
-  const bool is_converted = bool(value);
-  to.copy(name, value);
-  bson_destroy(&parsed);
-  if (!is_converted) return core::invalid_argument("the field \"" + name + "\" is not valid Extended JSON");
-  return core::ok();
-}
-
 }  // namespace
-
-bool is_wrapper_name(std::string_view name) {
-  constexpr std::string_view kWrappers[] = {"$oid",    "$date",   "$numberLong", "$numberInt", "$numberDouble",      "$numberDecimal",
-                                            "$binary", "$uuid",   "$code",       "$timestamp", "$regularExpression", "$minKey",
-                                            "$maxKey", "$symbol", "$undefined",  "$dbPointer"};
-  return name.starts_with('$') && std::ranges::count(kWrappers, name) > 0;
-}
 
 struct JsonConverter::Impl {
   const bool decimal_fractions;

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <utility>
+
 #include "connectors/mongodb/capture.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -9,13 +11,20 @@ namespace {
 
 constexpr std::int64_t kSnapshotReadsWireVersion = 13;  ///< MongoDB 5.0
 
+Document max_key_id() {
+  Document id;
+  bson_append_maxkey(id.get(), "_id", -1);
+  return id;
+}
+
 /// @param exact reads the data of the snapshot's time, which the server keeps for five minutes by default
-Document find_command(const Capture& capture, bool exact) {
+Document find_command(const Capture& capture, bool exact, bool only_max_key) {
   const auto& position = capture.position;
   Document command;
   command.text("find", capture.address.collection).document("hint", Document().int32("_id", 1)).document("sort", Document().int32("_id", 1));
   // Unlike $gt, an index bound also passes from ids of one type to those of the next.
-  if (!position.last_id.empty()) command.document("min", Document(View{position.last_id}));
+  if (only_max_key) command.document("filter", max_key_id());
+  else if (!position.last_id.empty()) command.document("min", Document(View{position.last_id}));
   if (position.snapshot_time == 0) return command;
   Document concern;
   concern.text("level", exact ? "snapshot" : "majority").timestamp(exact ? "atClusterTime" : "afterClusterTime", position.snapshot_time);
@@ -28,7 +37,8 @@ Result<void> read_documents(Capture& capture, bool exact) {
   auto& [intake, connection, address, position, writer, wire_version] = capture;
   const auto resumed_id = position.last_id;
   Cursor cursor(connection, address.collection);
-  FLEXI_TRY(cursor.open(find_command(capture, exact)));
+  FLEXI_TRY(cursor.open(find_command(capture, exact, false)));
+  bool lacks_max_key = !resumed_id.empty();  // a range with `min` ends before the id MaxKey
   intake.report_connected();
   for (bool is_first = true; !intake.stopping();) {
     const auto batch = cursor.batch();
@@ -38,6 +48,10 @@ Result<void> read_documents(Capture& capture, bool exact) {
       if (writer.add({.id = id, .after = document, .cluster_time = position.snapshot_time}) && &document != &batch.back()) continue;
       position.last_id = id_bytes(id);
       if (!intake.push(position.str()) || intake.stopping()) return core::ok();
+    }
+    if (!cursor.has_more() && std::exchange(lacks_max_key, false) && position.last_id != max_key_id().view().bytes) {
+      FLEXI_TRY(cursor.open(find_command(capture, exact, true)));
+      continue;
     }
     if (!cursor.has_more()) {
       position.in_snapshot = false;

@@ -166,8 +166,9 @@ Result<void> Connection::use_tls() {
 
 void Connection::set_callbacks() {
   auto* client = client_.get();
-  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int flags, const mosquitto_property*) {
+  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int flags, const mosquitto_property* properties) {
     of(connection).connected_ = reason == 0;
+    mosquitto_property_read_byte(properties, MQTT_PROP_RETAIN_AVAILABLE, &of(connection).retain_available_, false);
     if (reason == 0) of(connection).listener_.on_connected((flags & kSessionPresent) != 0);
     else of(connection).refused_ = refusal(of(connection).server_.name, reason);
   });
@@ -223,6 +224,8 @@ Result<void> Connection::write() {
 }
 
 Result<int> Connection::publish(const core::Record& record, bool retain) {
+  // The library would silently clear the flag.
+  if (retain && !retain_available_) return core::unavailable(server_.name + ": the server does not retain messages (enable that, or remove ?retain=yes)");
   Properties properties;
   if (server_.version_5) {
     FLEXI_TRY(properties, properties_of(record));

@@ -68,6 +68,7 @@ class Connection {
   Listener& listener_;
   std::unique_ptr<mosquitto, Destroy> client_;
   bool connected_ = false;
+  std::uint8_t retain_available_ = 1;
   std::optional<core::Error> refused_{};  ///< what the server said against us
   std::string complaint_{};               ///< the library's, of TLS
 };

@@ -30,6 +30,7 @@ FLEXI_LATE(libmosquitto, mosquitto_property_add_string_pair);
 FLEXI_LATE(libmosquitto, mosquitto_property_free_all);
 FLEXI_LATE(libmosquitto, mosquitto_property_identifier);
 FLEXI_LATE(libmosquitto, mosquitto_property_next);
+FLEXI_LATE(libmosquitto, mosquitto_property_read_byte);
 FLEXI_LATE(libmosquitto, mosquitto_property_read_string);
 FLEXI_LATE(libmosquitto, mosquitto_property_read_string_pair);
 FLEXI_LATE(libmosquitto, mosquitto_pub_topic_check);

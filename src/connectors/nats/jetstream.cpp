@@ -87,6 +87,9 @@ Result<ConsumerInfo> consumer_of(const Result<json::value>& result) {
       .name = text_at(reply, "/name"),
       .filter = text_at(reply, "/config/filter_subject"),
       .config = json::serialize(value_at(reply, "/config")),
+      .has_bodies = value_at(reply, "/config/headers_only") != true,
+      .expects_acks = text_at(reply, "/config/ack_policy") != "none",
+      .max_deliveries = number_at(reply, "/config/max_deliver", kUnlimited),
       .ack_wait = nanoseconds(number_at(reply, "/config/ack_wait")),
       .max_ack_pending = number_at(reply, "/config/max_ack_pending", kUnlimited),
       .max_waiting_pulls = number_at(reply, "/config/max_waiting", kUnlimited),
@@ -159,7 +162,10 @@ Result<ConsumerInfo> JetStreamApi::open_consumer(const std::string& stream, cons
   consumer = save(config);
   if (consumer || consumer.error().kind != core::ErrorKind::invalid_argument) return consumer;
   config.erase("max_ack_pending");  // the default respects the limits of the server, the account and the stream
-  return save(config);
+  consumer = save(config);
+  if (!consumer && consumer.error().message.find("workqueue") != std::string::npos)
+    consumer.error().message += " (a work queue allows one consumer per subject: name the existing one with ?group=, or delete it)";
+  return consumer;
 }
 
 Result<ConsumerInfo> JetStreamApi::create_viewer(const std::string& stream, std::string_view deliver_policy) {

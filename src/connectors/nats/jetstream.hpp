@@ -33,6 +33,8 @@ struct StreamInfo {
 struct ConsumerInfo {
   std::string stream, name, filter;
   std::string config;  ///< JSON
+  bool has_bodies = true, expects_acks = true;
+  std::uint64_t max_deliveries = kUnlimited;
   std::chrono::nanoseconds ack_wait{};
   std::uint64_t max_ack_pending = 0, max_waiting_pulls = 0, max_pull_messages = 0, max_pull_bytes = 0;
   std::chrono::nanoseconds max_pull_time{};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <cctype>
 #include <mutex>
 #include <utility>
@@ -48,9 +49,45 @@ class NatsSource final : public core::Source {
   }
 
   bool redelivers() const override { return true; }
-  Result<std::string> probe() override { return probe_subject(server_); }
+
+  Result<std::string> probe() override {
+    FLEXI_TRY(const auto description, probe_subject(server_));
+    if (!options_.peek && ownership_ == Ownership::own) return description;
+    Client client(server_);
+    const auto deadline = Clock::now() + kSetupTimeout;
+    FLEXI_TRY(client.connect(deadline));
+    JetStreamApi api(client, deadline);
+    FLEXI_TRY(const auto name, api.find_stream({}));
+    if (name.empty()) return description;
+    FLEXI_TRY(const auto stream, api.stream_info(name));
+    FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
+    const auto consumer = options_.peek ? core::not_found("") : api.consumer_info(name, options_.group);
+    if (!consumer) return description;
+    FLEXI_TRY(const auto warning, check_consumer(stream, consumer.value()));
+    return warning.empty() ? description : description + ", but " + warning;
+  }
 
  private:
+  /// A consumer that someone else has created may have settings that lose messages. @return a warning, or nothing
+  Result<std::string> check_consumer(const StreamInfo& stream, const ConsumerInfo& consumer) const {
+    const auto it = "the consumer " + consumer.name;
+    const auto refuse = [&](const std::string& why) { return core::invalid_argument(server_.name + ": " + it + " " + why + " (choose another group)"); };
+    if (!consumer.filter.empty() && consumer.filter != server_.subject) return refuse("reads the subject " + consumer.filter);
+    if (!consumer.has_bodies) return refuse("has headers_only, and would deliver empty messages");
+    if (!consumer.expects_acks) return refuse("has the ack_policy none, so a crash would lose messages");
+    if (consumer.max_deliveries == 1) return refuse("has max_deliver 1, so a crash would lose messages");
+    if (consumer.max_deliveries != kUnlimited)
+      return it + " has max_deliver " + std::to_string(consumer.max_deliveries) + ": a message is lost if that many deliveries of it are interrupted";
+    const auto is_ours = [this](const std::string& subject) { return subject_covers(server_.subject, subject); };
+    if (consumer.filter.empty() && !std::ranges::all_of(stream.subjects, is_ours)) return it + " has no filter_subject, and may deliver other subjects too";
+    return std::string();
+  }
+
+  Result<void> check_history(const StreamInfo& stream) const {
+    if (stream.ignores_consumers) return core::ok();
+    return core::invalid_argument(server_.name + ": its stream removes messages once they are consumed, so it cannot be peeked or read again");
+  }
+
   Result<void> read(core::Intake& intake) {
     Client client(server_);
     FLEXI_TRY(client.connect(Clock::now() + kSetupTimeout, [&intake] { return intake.stopping(); }));
@@ -64,8 +101,8 @@ class NatsSource final : public core::Source {
     const auto checkpoint = intake.checkpoint();
     const bool recreated = !checkpoint.empty() && !checkpoint.starts_with(std::to_string(stream.created_ns) + ":");
     FLEXI_TRY(auto consumer, open_consumer(api, options_.begin == "latest" && !recreated ? "new" : "all"));
-    if (!consumer.filter.empty() && consumer.filter != server_.subject)
-      return core::invalid_argument(server_.name + ": the consumer " + consumer.name + " reads the subject " + consumer.filter + " (choose another group)");
+    FLEXI_TRY(const auto warning, check_consumer(stream, consumer));
+    if (!warning.empty()) intake.report_notice("warning: " + warning);
     intake.report_connected();
     if (ownership_ == Ownership::own || !intake.checkpoint().empty()) {
       FLEXI_TRY(await_redelivery(client, intake, stream, consumer, ownership_));
@@ -85,8 +122,7 @@ class NatsSource final : public core::Source {
   /// Reads through a temporary consumer. Streams that remove what their consumers have read are refused.
   Result<void> peek(Client& client, JetStreamApi& api, core::Intake& intake) const {
     FLEXI_TRY(const auto stream, api.stream_info(stream_));
-    if (!stream.ignores_consumers)
-      return core::invalid_argument(server_.name + ": its stream removes messages once they are consumed, so it cannot be peeked without side effects");
+    FLEXI_TRY(check_history(stream));
     FLEXI_TRY(auto consumer, api.create_viewer(stream_, options_.begin == "latest" ? "new" : "all"));
     intake.report_connected();
     return StreamReader(client, intake, stream, std::move(consumer)).run();

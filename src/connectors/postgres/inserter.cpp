@@ -87,7 +87,8 @@ Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* curs
 
 bool Inserter::may_copy() const {
   const auto needs_insert = [this](const Column* column) { return column->is_structured() || column->is_money() || is_raw(column, target_); };
-  return !expects_duplicates_ && table_.stores_rows() && !table_.has_row_security && std::ranges::none_of(converter_.row().columns, needs_insert);
+  return !expects_duplicates_ && !target_.searches_ids && table_.stores_rows() && !table_.has_row_security &&
+         std::ranges::none_of(converter_.row().columns, needs_insert);
 }
 
 bool Inserter::convert_next(Records records, std::size_t index, const Row& like) {
@@ -125,7 +126,7 @@ Result<std::size_t> Inserter::insert_run(Records records) {
   FLEXI_TRY(const auto rows, execute(insert_statement(address_, target_, first.columns, first.has_own_id), arrays.values()));
   if (!target_.key.empty()) return count;
   expects_duplicates_ = target_.id && rows.touched() < static_cast<std::int64_t>(count);
-  if (expects_duplicates_) skipped_ += count - static_cast<std::size_t>(rows.touched());
+  if (expects_duplicates_ && !target_.searches_ids) skipped_ += count - static_cast<std::size_t>(rows.touched());
   if (!expects_duplicates_ || !first.has_own_id) return count;
   // Our ids are unique, but a row's own may belong to another row, which must not pass for a duplicate.
   FLEXI_TRY(const auto conflicts, execute(conflict_query(address_, target_, first.columns), arrays.values()));
@@ -161,6 +162,7 @@ core::Error Inserter::explain(core::Error error) {
          : target_.key.empty() ? " and SELECT (" + unique + ")"
                                : ", UPDATE and SELECT") +
         " on " + address_.table;
+  else if (sqlstate_ == "57014") error.message += ": FlexiConnect allows a statement about 3 s, so look for a lock or a slow trigger";
   else if (error.kind == core::ErrorKind::internal) error.message = "the database refuses the insert (SQLSTATE " + sqlstate_ + ")";
   return about(address_, std::move(error));
 }

@@ -28,6 +28,7 @@ constexpr const char* kExactOutput = R"(
 SELECT set_config(name, wanted, false) FROM (VALUES
   ('datestyle', 'ISO', current_setting('datestyle') NOT LIKE 'ISO%'),
   ('intervalstyle', 'postgres', current_setting('intervalstyle') = 'sql_standard'),
+  ('bytea_output', 'hex', current_setting('bytea_output') <> 'hex'),
   ('extra_float_digits', '3', current_setting('extra_float_digits')::int < 1)) AS setting(name, wanted, differs) WHERE differs)";
 
 /// COPY takes no parameters.
@@ -44,6 +45,7 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   FLEXI_TRY(auto table, Table::open(address, interrupted));
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
+  FLEXI_TRY(outbox.check_sequence());
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
@@ -67,6 +69,19 @@ Result<void> Outbox::prepare(const SourceColumns& columns) {
   FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE has_sequence_privilege(name, 'SELECT')",
                                        {pg::text(address_->table), pg::text(columns.cursor)}));
   if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
+  return core::ok();
+}
+
+Result<void> Outbox::check_sequence() {
+  constexpr const char* kSelect =
+      "SELECT seqincrement < 0, seqcache > 1, seqcycle, seqrelid::regclass::text FROM pg_sequence WHERE seqrelid = "
+      "pg_get_serial_sequence($1::text, $2::text)::regclass";
+  FLEXI_TRY(const auto found, query(kSelect, {pg::text(address_->table), pg::text(cursor_name_)}));
+  if (found.size() == 0) return core::ok();
+  if (found.integer(0, 0) != 0) return unsuitable_cursor("has a descending sequence");
+  const auto alter = ". To fix it: ALTER SEQUENCE " + std::string(found.text(0, 3));
+  if (found.integer(0, 1) != 0) warning_ = "its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1";
+  else if (found.integer(0, 2) != 0) warning_ = "its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE";
   return core::ok();
 }
 

@@ -33,6 +33,8 @@ class Outbox {
 
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
+  /// Why rows may be skipped. Empty: they will not be.
+  const std::string& warning() const { return warning_; }
   core::Result<State> state();
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
@@ -51,6 +53,7 @@ class Outbox {
  private:
   Outbox(const TableAddress& address, Table table) : address_(&address), table_(std::move(table)) {}
   core::Result<void> prepare(const SourceColumns& columns);
+  core::Result<void> check_sequence();
   core::Result<void> check_dependencies();
   core::Result<pg::Rows> query(const std::string& sql, const std::vector<pg::Value>& values = {});
   /// @param sql selects up to `limit` + 1 rows, of which `limit` are handed over
@@ -60,7 +63,7 @@ class Outbox {
   const TableAddress* address_;
   Table table_;
   std::string cursor_, select_, sequence_;  ///< SQL fragments
-  std::string cursor_name_;
+  std::string cursor_name_, warning_;
   bool binary_ = false, calls_functions_ = false;
 };
 

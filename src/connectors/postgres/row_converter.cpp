@@ -75,6 +75,7 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
   if (target.id && !holds_ids(*target.id))
     return refuse("the column " + name + " is " + target.id->declared_type + ", which cannot hold ids of 32 or more characters" + alter + " ALTER COLUMN " +
                   name + " TYPE text; if the column is not meant for them, add ?id=none");
+  target.searches_ids = target.id && table.has_children;
   target.payload = table.find(options.payload);
   if (target.payload && target.payload->is_generated)
     return refuse("the column " + pg::quoted_name(options.payload) + " is GENERATED ALWAYS: name another with ?payload=");

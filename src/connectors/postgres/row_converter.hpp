@@ -29,6 +29,7 @@ struct Target {
   const Column* id = nullptr;        ///< for message ids
   const Column* payload = nullptr;   ///< null: the message's fields go into their columns
   std::vector<const Column*> key{};  ///< of an upsert
+  bool searches_ids = false;         ///< a trigger or rule may move rows to child tables, where no conflict reveals a known id
 
   /// Neither ids nor a key prevent duplicates.
   bool needs_cursor() const { return !id && key.empty(); }

@@ -215,8 +215,8 @@ class TableSource final : public core::Source {
 
   Result<std::string> probe() override {
     const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
-    FLEXI_TRY(Outbox::open(address_, options_.columns, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
-    return std::string();
+    FLEXI_TRY(const auto outbox, Outbox::open(address_, options_.columns, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    return outbox.warning().empty() ? "" : "but " + outbox.warning();
   }
 
  private:
@@ -224,6 +224,7 @@ class TableSource final : public core::Source {
     FLEXI_TRY(auto outbox, Outbox::open(address_, options_.columns, [&intake] { return intake.stopping(); }));
     FLEXI_TRY(outbox.listen(options_.listen.empty() ? address_.plain : options_.listen));
     intake.report_connected();
+    if (!outbox.warning().empty()) intake.report_notice("warning: " + address_.name + ": " + outbox.warning());
     return TableReader(outbox, intake, progress, options_.poll).run();
   }
 

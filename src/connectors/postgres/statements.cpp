@@ -35,6 +35,12 @@ std::string has_given_key(const Target& target, Columns columns) {
   return "(" + stored + ") = (" + given + ")";
 }
 
+/// Likewise, by the message id.
+std::string has_given_id(const Target& target, Columns columns) {
+  const auto id = "given.c" + std::to_string(std::ranges::find(columns, target.id) - columns.begin() + 1);
+  return "t." + quoted_name(target.id->name) + " = " + converted(id, *target.id);
+}
+
 }  // namespace
 
 std::string converted(const std::string& expression, const Column& column) {
@@ -49,8 +55,9 @@ std::string copy_statement(const TableAddress& address, Columns columns) { retur
 std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids, Columns reset) {
   const bool overrides = std::ranges::any_of(columns, &Column::is_generated);
   const auto values = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column); });
+  const auto unknown_ids = target.searches_ids ? " WHERE NOT EXISTS (SELECT FROM " + address.table + " AS t WHERE " + has_given_id(target, columns) + ")" : "";
   const auto sql = "INSERT INTO " + address.table + " (" + names_of(columns) + (overrides ? ") OVERRIDING SYSTEM VALUE" : ")") + " SELECT " + values +
-                   " FROM " + given_rows(target, columns) + " ORDER BY given.ordinal";
+                   " FROM " + given_rows(target, columns) + unknown_ids + " ORDER BY given.ordinal";
   if (target.needs_cursor()) return sql;
   if (target.key.empty()) return sql + " ON CONFLICT (" + quoted_name(target.id->name) + ") DO NOTHING";
   std::vector updated(columns.begin(), columns.end());
@@ -75,12 +82,11 @@ std::string delete_statement(const TableAddress& address, const Target& target) 
 }
 
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns) {
-  const auto id = "given.c" + std::to_string(std::ranges::find(columns, target.id) - columns.begin() + 1);
   // Not every type has an equality operator.
   const auto stored = list_of(columns, [](auto& column, auto&&) { return "t." + quoted_name(column.name); });
   const auto given = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column) + "::" + column.declared_type; });
-  return "SELECT FROM " + given_rows(target, columns) + " JOIN " + address.table + " AS t ON t." + quoted_name(target.id->name) + " = " +
-         converted(id, *target.id) + " WHERE ROW(" + stored + ")::text <> ROW(" + given + ")::text LIMIT 1";
+  return "SELECT FROM " + given_rows(target, columns) + " JOIN " + address.table + " AS t ON " + has_given_id(target, columns) + " WHERE ROW(" + stored +
+         ")::text <> ROW(" + given + ")::text LIMIT 1";
 }
 
 }  // namespace flexi::connectors::postgres

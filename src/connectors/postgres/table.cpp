@@ -28,7 +28,7 @@ WITH RECURSIVE resolved(relation, name, declared, generated, is_identity, type, 
   SELECT relation, name, declared, generated, is_identity, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
 SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_type(type, -1),
        CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory::text, generated, is_identity,
-       (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace)
+       (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace), relkind = 'r' AND relhassubclass
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
 
 /// Explains why the server refused a connection.
@@ -135,6 +135,7 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
   kind = rows.text(0, 1).front();
   has_row_security = rows.integer(0, 2) != 0;
   schema = rows.text(0, 10);
+  has_children = rows.integer(0, 11) != 0;
   columns.clear();
   for (int row = 0; row < rows.size(); ++row)
     columns[std::string(rows.text(row, 3))] = {

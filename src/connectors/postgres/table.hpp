@@ -55,6 +55,7 @@ struct Table {
   std::string schema{};
   char kind = 0;  ///< pg_class.relkind
   bool has_row_security = false;
+  bool has_children = false;  ///< by inheritance, so that its unique indexes do not cover them
   std::map<std::string, Column, std::less<>> columns{};
 
   /// @return unavailable or not_found, naming the server or the table and the remedy

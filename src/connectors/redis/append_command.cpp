@@ -21,6 +21,7 @@ constexpr std::size_t kMaxEntryFields = 3900;  ///< Lua's stack has 8,000 slots
 constexpr std::size_t kIdDigits = 32, kPositionDigits = 16, kBlockBits = 14;
 constexpr std::chrono::milliseconds kMinCursorLifetime = std::chrono::days(30);
 
+/// Returns how many of the records were skipped, because their ids are known.
 constexpr std::string_view kAppendScript = R"(
 local call, argv, stream, cursor_key = redis.call, ARGV, KEYS[1], KEYS[2]
 local remember, cursor_lifetime, max_length, field, pass, starts_batch, runs, fingerprints, fence = unpack(argv, 1, 9)
@@ -29,7 +30,9 @@ if fence ~= '' then
   call('SET', KEYS[3], fence, 'PX', cursor_lifetime)
 end
 
+local appended = 0
 local function add(at, count, words)
+  appended = appended + count
   local last = at + (count - 1) * words
   if max_length ~= '0' then
     for i = at, last, words do call('XADD', stream, 'MAXLEN', '~', max_length, '*', field, unpack(argv, i, i + words - 1)) end
@@ -109,7 +112,7 @@ end
 for _, block in pairs(blocks) do save(block, remember) end
 if starts_batch == 'yes' and not cursor.matched then cursor.owner = '' end
 save(cursor, cursor_lifetime)
-return record)";
+return record - appended)";
 
 void append_packed(std::string& out, std::uint64_t number) {
   char bytes[8];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <atomic>
 
 #include "connectors/redis/append_command.hpp"
 #include "connectors/redis/redis.hpp"
@@ -38,6 +39,7 @@ class RedisDestination final : public core::Destination {
   }
 
   void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
+  std::uint64_t skipped_records() const override { return skipped_records_; }
   Result<std::string> probe() override { return session_.probe(); }
 
  private:
@@ -55,7 +57,8 @@ class RedisDestination final : public core::Destination {
     auto remaining = delivery.records;
     do {
       const auto sent = command_.encode(session_.output(), delivery, remaining);
-      FLEXI_TRY(session_.read(deadline));
+      FLEXI_TRY(const auto reply, session_.read(deadline));
+      skipped_records_ += drivers::tcp::parse_decimal(reply.front().text).value_or(0);
       for (auto& outgoing : sent) outgoing.stored = !outgoing.rejection;
       remaining = remaining.subspan(sent.size());
     } while (!remaining.empty() && Clock::now() + kTimeout / 2.0 < deadline);
@@ -73,6 +76,7 @@ class RedisDestination final : public core::Destination {
 
   AppendCommand command_;
   Session session_;
+  std::atomic<std::uint64_t> skipped_records_ = 0;
 };
 
 }  // namespace

@@ -104,8 +104,10 @@ Result<std::string> Session::probe() {
     const auto reply = call({"CONFIG", "GET", name}, deadline);  // hosted servers refuse this
     return std::string(reply && reply.value().size() == 3 ? reply.value()[2].text : "");
   };
-  const auto append_only = setting("appendonly"), sync = setting("appendfsync");
+  const auto append_only = setting("appendonly"), sync = setting("appendfsync"), memory = setting("maxmemory"), policy = setting("maxmemory-policy");
   close();
+  if (memory != "0" && !policy.empty() && policy != "noeviction")
+    return "but it deletes keys when its memory is full: maxmemory-policy is " + policy + ", not noeviction";
   if (append_only == "no") return std::string("but it loses unsaved entries if it is killed: set appendonly yes and appendfsync always");
   if (sync.empty() || sync == "always") return std::string();
   return "but it may lose recent entries if its machine fails: appendfsync is " + sync + ", not always";
@@ -123,9 +125,12 @@ core::Error Session::classify(std::string_view reply) {
   // Redis 6 wraps errors of scripts: "ERR Error running script (…): @user_script:3: -READONLY You can't …"
   if (const auto inner = reply.find(": -"); reply.starts_with("ERR Error running") && inner != reply.npos) reply.remove_prefix(inner + 3);
   const auto code = reply.substr(0, reply.find(' '));
-  const auto message = server_.name + ": " + std::string(reply);
+  auto message = server_.name + ": " + std::string(reply);
   if (code == "MOVED") redirect(reply.substr(reply.rfind(' ') + 1));  // "MOVED 3999 127.0.0.1:6381"
   if (code == "READONLY") preferred_host_ = (preferred_host_ + 1) % server_.hosts.size();
+  // Inside a script, the server names neither the command nor the key.
+  if (reply.find("access one of the keys") != reply.npos || reply.find("can't run this command") != reply.npos || reply.find("can't access") != reply.npos)
+    message += " (docs/connectors/redis.md lists the commands that the user needs, on the stream and on flexiconnect:*)";
   if (code == "NOAUTH" || code == "WRONGPASS" || code == "NOPERM") return core::permission_denied(message);
   if (code == "WRONGTYPE") return not_a_stream(server_.name);
   if (code == "NOGROUP" || code == "UNBLOCKED") return core::not_found(message);

@@ -33,7 +33,7 @@ constexpr milliseconds kReplyTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWa
 /// The processes of a cluster recognise what each other have committed, so claiming too early does no harm.
 constexpr milliseconds kClaimAfterInCluster{5'000};
 constexpr std::string_view kNewEntries = ">", kFirstId = "0-0";
-constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kReadGrowth = 8;
+constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kMinReadBytes = 64 << 10, kReadGrowth = 8;
 constexpr unsigned kCounterBits = 20;  ///< of Origin::sequence; the others hold the time of the entry id
 
 struct SourceOptions : CommonOptions {
@@ -99,9 +99,9 @@ std::string new_consumer_name() {
 /// Reads one incarnation of the stream over one connection.
 class GroupReader {
  public:
-  /// Everything added to the intake so far must be committed.
-  GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake)
-      : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)), intake_(intake),
+  /// Everything added to the intake so far must be committed. @param read_bytes the size of a reply to aim for; kept from run to run
+  GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake, std::size_t& read_bytes)
+      : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)), intake_(intake), read_bytes_(read_bytes),
         added_(intake.committed_count()), acknowledged_(added_) {}
 
   /// @param resumes an earlier reader may have had the group
@@ -116,7 +116,10 @@ class GroupReader {
                             " is new or has been lost. If the stream still has entries that were delivered, they are delivered again");
     intake_.report_connected();
     while (!intake_.stopping()) {
-      FLEXI_TRY(step());
+      auto stepped = step();
+      // The server disconnects a client whose reply exceeds client-output-buffer-limit, without saying so.
+      if (!stepped && stepped.error().sent == core::Sent::maybe && expects_large_reply_) read_bytes_ = std::max(read_bytes_ / 4, kMinReadBytes);
+      FLEXI_TRY(stepped);
     }
     intake_.flush(kFinalCommitTimeout);
     return skip_replies(queue_acks());
@@ -229,7 +232,8 @@ class GroupReader {
     }
     push();
     if (deleted > 0) intake_.report_lost(deleted, "the entries were deleted before they were acknowledged");
-    if (count > 0) read_size_ = std::clamp<std::size_t>(kTargetReadBytes * count / bytes, 1, std::min(read_size_ * kReadGrowth, kMaxReadEntries));
+    expects_large_reply_ = bytes * kReadGrowth > kMinReadBytes;
+    if (count > 0) read_size_ = std::clamp<std::size_t>(read_bytes_ * count / bytes, 1, std::min(read_size_ * kReadGrowth, kMaxReadEntries));
     return count;
   }
 
@@ -258,6 +262,8 @@ class GroupReader {
   const SourceOptions& options_;
   const std::string stream_, consumer_;
   core::Intake& intake_;
+  std::size_t& read_bytes_;
+  bool expects_large_reply_ = false;
   std::string identity_, last_id_;
   std::string read_from_{kFirstId}, claim_from_{kFirstId};
   Clock::time_point next_claim_{};
@@ -327,7 +333,7 @@ class RedisSource final : public core::Source {
     }
     while (!intake.stopping()) {
       if (!intake.flush(kIdleWait)) continue;
-      auto result = GroupReader(session_, options_, consumer, intake).run(std::exchange(resumes, true));
+      auto result = GroupReader(session_, options_, consumer, intake, read_bytes_).run(std::exchange(resumes, true));
       session_.close();
       // A deleted stream is not a failure: the next reader creates it again.
       if (!result && result.error().kind != core::ErrorKind::not_found && !intake.stopping()) return result;
@@ -342,6 +348,7 @@ class RedisSource final : public core::Source {
   Session session_;
   SourceOptions options_;
   const bool has_own_group_;
+  std::size_t read_bytes_ = kTargetReadBytes;
 };
 
 }  // namespace

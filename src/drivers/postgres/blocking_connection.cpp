@@ -180,7 +180,8 @@ Result<void> BlockingConnection::write_stream(std::string_view message, millisec
 
 Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
   FLEXI_TRY(const bool direct, is_direct(timeout));
-  if (direct) FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false)", {number(timeout.count())}, timeout));
+  if (!direct) return core::ok();
+  FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false)", {number(timeout.count())}, timeout));
   return core::ok();
 }
 

@@ -78,10 +78,10 @@ std::optional<milliseconds> parse_duration(std::string_view text) {
 }
 
 std::string to_text(milliseconds value) {
-  const auto fits = [&](const Unit& unit) { return value.count() != 0 && value.count() % unit.factor == 0; };
-  const auto unit = std::find_if(std::rbegin(kTimes), std::rend(kTimes), fits);
-  if (unit == std::rend(kTimes)) return "0ms";
-  return std::to_string(value.count() / unit->factor) + std::string(unit->name);
+  auto largest = kTimes[0];
+  for (const auto& unit : kTimes)
+    if (value.count() != 0 && value.count() % unit.factor == 0) largest = unit;
+  return std::to_string(value.count() / largest.factor) + std::string(largest.name);
 }
 
 std::optional<std::int64_t> parse_size(std::string_view text) { return parse(text, find_size, std::numeric_limits<std::int64_t>::max()); }

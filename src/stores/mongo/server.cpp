@@ -105,6 +105,7 @@ core::Error refused_document(int code, const std::string& said) {
     case codes::kTooLarge:
     case codes::kKeyTooLong: return core::invalid_argument("the entry is larger than MongoDB takes", std::move(words));
     case codes::kValidation: return core::invalid_argument("the entry does not pass the validation of MongoDB's collection", std::move(words));
+    case codes::kDuplicate: return core::invalid_argument("the entry violates a unique index of MongoDB's collection", std::move(words));
     case codes::kBadValue:
     case codes::kInvalidBson: return core::invalid_argument("MongoDB does not take this entry", std::move(words));
     default: return refused_by_server(code, said).error;
@@ -233,7 +234,9 @@ Inserted Session::insert(const std::string& collection, const std::vector<Bson>&
   reply.for_each("writeErrors", [&](const char*, Fields refused) {
     const auto index = static_cast<std::size_t>(refused.integer("index").value_or(0));
     const auto code = static_cast<int>(refused.integer("code").value_or(0));
-    if (index < documents.size()) result.refused.push_back({index, is_duplicate(code), refused_document(code, refused.shown("errmsg"))});
+    bool by_other_index = false;
+    refused.with("keyPattern", [&](Fields key) { by_other_index = !key.has("_id"); });
+    if (index < documents.size()) result.refused.push_back({index, is_duplicate(code) && !by_other_index, refused_document(code, refused.shown("errmsg"))});
   });
   const bool concern_failed = !is_empty_list(reply, "writeConcernErrors");
   const bool beside_documents = error.domain != MONGOC_ERROR_SERVER && error.domain != MONGOC_ERROR_COLLECTION;
