@@ -37,8 +37,10 @@ Result<void> read_documents(Capture& capture, bool exact) {
   auto& [intake, connection, address, position, writer, wire_version] = capture;
   const auto resumed_id = position.last_id;
   Cursor cursor(connection, address.collection);
-  FLEXI_TRY(cursor.open(find_command(capture, exact, false)));
-  bool lacks_max_key = !resumed_id.empty();  // a range with `min` ends before the id MaxKey
+  // A range with `min` ends before the id MaxKey, and cannot begin there.
+  const bool is_at_max_key = resumed_id == max_key_id().view().bytes;
+  bool lacks_max_key = !resumed_id.empty() && !is_at_max_key;
+  FLEXI_TRY(cursor.open(find_command(capture, exact, is_at_max_key)));
   intake.report_connected();
   for (bool is_first = true; !intake.stopping();) {
     const auto batch = cursor.batch();
@@ -49,7 +51,7 @@ Result<void> read_documents(Capture& capture, bool exact) {
       position.last_id = id_bytes(id);
       if (!intake.push(position.str()) || intake.stopping()) return core::ok();
     }
-    if (!cursor.has_more() && std::exchange(lacks_max_key, false) && position.last_id != max_key_id().view().bytes) {
+    if (!cursor.has_more() && std::exchange(lacks_max_key, false)) {
       FLEXI_TRY(cursor.open(find_command(capture, exact, true)));
       continue;
     }
