@@ -18,7 +18,7 @@ else()
 endif()
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 set(FLEXI_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
-if(FLEXI_SANITIZE)
+if(FLEXI_SANITIZE AND NOT FLEXI_FUZZ)
   set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")  # instrumented code without optimisation is too slow for the system tests
 endif()
 
