@@ -265,7 +265,6 @@ TEST_F(OnceMailerTest, WhoeverWasRefusedForNowGetsItLaterAndNobodyElse) {
   const auto sent = deliver(made);
   ASSERT_TRUE(sent);
   EXPECT_EQ(sent.value().refused.size(), 2u);
-  ledger.unwritable = 0;
   settle([&] { return ledger.waits.size() == 1; });
   EXPECT_EQ(sender.last_mail.to, std::vector<std::string>{"later@example.com"});
   EXPECT_EQ(sender.last_mail.mime, "the message");

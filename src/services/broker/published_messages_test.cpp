@@ -178,7 +178,11 @@ struct PublishedMessagesTest : testing::Test {
     return answer;
   }
   void pass(std::chrono::seconds time) {
-    now += time, ticks += time;
+    auto advance = [](PublishedMessagesTest& test, std::chrono::seconds by) -> core::awaitable<void> {
+      test.now += by, test.ticks += by;  // on the shard, where the tracker's own task reads them
+      co_return;
+    };
+    shards.run(advance(*this, time));
     shards.run(messages->reconcile(0ms, core::CallContext::with_timeout(10s)));
   }
   LedgerLine line(std::string_view action = "log") {
