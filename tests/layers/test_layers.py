@@ -11,7 +11,7 @@ DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo",
            "sqlite3.h": {"drivers/sqlite", "stores/sqlite"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
-           "cctz/time_zone.h": {"connectors/cron"}, "cctz/civil_time.h": {"connectors/cron"},
+           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp"}, "cctz/civil_time.h": {"connectors/cron"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
            "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}}
 

@@ -481,8 +481,8 @@ def test_several_actions_in_a_file(make_instance, service, tmp_path):
 
 
 @pytest.mark.parametrize("toml, path, word", [
-    ('[actions.log]\nurl = "http://a:1/"\n', "actions.log", "taken"),
-    ('[actions.via]\nurl = "http://a:1/"\n', "actions.via", "taken"),
+    ('[actions.log]\nurl = "http://a:1/"\n', "actions.log", "is reserved"),
+    ('[actions.via]\nurl = "http://a:1/"\n', "actions.via", "is reserved"),
     ('[actions."logs.list"]\nurl = "http://a:1/"\n', "actions.logs.list", "letters"),
     ('[actions.a]\nidempotent = true\n', "actions.a.url", "required"),
     ('[actions.a]\nurl = "ftp://a:1/"\n', "actions.a.url", "http://host:port/path"),
