@@ -5,6 +5,7 @@
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/redirect_error.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 
@@ -80,8 +81,15 @@ asio::awaitable<std::size_t> Stream::read_some(asio::mutable_buffer buffer, erro
 }
 
 asio::awaitable<std::size_t> Stream::read_tls(asio::mutable_buffer buffer, error_code& ec, asio::cancellation_slot stop) {
+  const auto cancellation = co_await asio::this_coro::cancellation_state;
+  const auto cancelled_before = cancellation.cancelled();
   for (ec = {}; !ec;) {
     if (const auto size = tls_->read(buffer, ec); size != 0 || ec) co_return size;
+    // A cancellation may have come after the socket delivered a record without data, such as a session ticket.
+    if (!stop.is_connected() && cancellation.cancelled() != cancelled_before) {
+      ec = asio::error::operation_aborted;
+      break;
+    }
     const auto got =
         stop.is_connected() ? co_await socket_.async_read_some(tls_->room(), asio::bind_cancellation_slot(stop, asio::redirect_error(asio::use_awaitable, ec)))
                             : co_await socket_.async_read_some(tls_->room(), asio::redirect_error(asio::use_awaitable, ec));

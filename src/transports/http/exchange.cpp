@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/http/exchange.hpp"
 
+#include <boost/asio/this_coro.hpp>
 #include <boost/beast/http/parser.hpp>
 
 #include "transports/http/response.hpp"
@@ -134,8 +135,12 @@ core::awaitable<core::Result<core::Reply>> exchange(Pool::Lease& lease, const st
   bool events = false;
   {
     Deadlines::Watch watch(lease.deadlines(), context.deadline, [stream = &lease->stream] { stream->close(); });
+    const auto cancellation = co_await asio::this_coro::cancellation_state;
+    const auto cancelled_before = cancellation.cancelled();
     const auto sent = co_await lease->stream.write(asio::buffer(wire), ec);
     nothing_written = ec && sent == 0;
+    // A write that has already completed does not report a cancellation, and the read would not see it.
+    if (!ec && cancellation.cancelled() != cancelled_before) ec = asio::error::operation_aborted;
     if (ec) co_return failure(ec, watch, context, nothing_written ? core::Sent::no : core::Sent::maybe);
     ec = co_await read_header(*lease, parser, max_answer_bytes);
     events = !ec && peer == Peer::ours && is_event_stream(parser->get());
