@@ -88,12 +88,12 @@ def test_a_group_that_begins_at_the_end_leaves_out_nothing_behind_it(kafka, tmp_
 
 def test_begin_latest_applies_only_to_the_first_run(kafka, tmp_path):
     """A topic that is created again has lost the group's offsets, as one does whose offsets have expired."""
-    kafka.create("expired")
-    kafka.put("expired", [Message(b"0")])
-    url = kafka.source("expired") + "?begin=latest"
+    kafka.create("renewed")
+    kafka.put("renewed", [Message(b"0")])
+    url = kafka.source("renewed") + "?begin=latest"
     assert "at that group's position" in run_copy(tmp_path, url, "out", "--drain").said
-    kafka.recreate("expired")
-    kafka.put("expired", [Message(b"1"), Message(b"2")])
+    kafka.recreate("renewed")
+    kafka.put("renewed", [Message(b"1"), Message(b"2")])
     run_copy(tmp_path, url, "out", "--drain")
     assert (tmp_path / "out").read_bytes().split() == [b"1", b"2"]
 
