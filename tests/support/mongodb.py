@@ -104,7 +104,8 @@ def build_ferretdb(folder, program):
         except subprocess.TimeoutExpired:
             raise Unavailable(f"not run: go {words[0]} of {FERRETDB} took more than {BUILD_SECONDS} s") from None
         if done.returncode != 0:
-            said = (done.stderr.strip() or done.stdout.strip() or "no word").splitlines()[-1]
+            lines = (done.stderr.strip() or done.stdout.strip() or "no word").splitlines()
+            said = next((line.strip() for line in lines if '"Error":' in line), lines[-1])  # with -json, the error is a field
             raise Unavailable(f"not run: go {words[0]} of {FERRETDB} failed: {said}")
         return done.stdout
 
