@@ -130,6 +130,17 @@ def test_a_server_that_retains_nothing_is_reported(mqtt, tmp_path):
         system.end()
 
 
+def test_a_server_that_restricts_client_ids(mqtt, tmp_path):
+    system = Mqtt(tmp_path)
+    system.extra = "clientid_prefixes the-\n"
+    system.start()
+    try:
+        copy_to_each(tmp_path, [(system.destination("ids") + "&client_id=the-copy", ""), (system.destination("ids"), "client_id")], "no secret")
+        assert system.read("ids") == [Message(b'{"n":1}')]
+    finally:
+        system.end()
+
+
 def test_a_lost_session_is_reported(mqtt, tmp_path):
     mqtt.create("forgotten")
     with copying(tmp_path, mqtt.source("forgotten"), f"file://{tmp_path}/out.jsonl") as copy:

@@ -356,3 +356,15 @@ def test_client_certificate_and_channel_binding(server, tmp_path):
     url = server.destination("bound").replace("//postgres:", "//certified:") + "?sslmode=require&channel_binding=require"
     tries = [(url, "refuses the login"), (f"{url}&sslcert={tmp_path}/tls/certified.pem&sslkey={tmp_path}/tls/certified.key", None)]
     copy_to_each(tmp_path, tries, "flexi-test-secret")
+
+
+def test_invalid_text_in_a_database_without_an_encoding(server, tmp_path):
+    """The source names the row and waits, and resumes once it is corrected."""
+    server.run("CREATE DATABASE legacy ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")
+    server.server.run(
+        "legacy", r"CREATE TABLE notes (id bigint PRIMARY KEY, payload text); INSERT INTO notes VALUES (1, 'a'), (2, 'b'), (3, E'caf\xe9'), (4, 'd')"
+    )
+    with copying(tmp_path, server.source("notes").replace("/postgres/", "/legacy/") + "?poll=10ms", "file:out") as copy:
+        eventually(lambda: "the row after id 2 is not valid UTF-8" in copy.said(), "the cause is reported")
+        server.server.run("legacy", "UPDATE notes SET payload = convert_from(convert(payload::bytea, 'LATIN1', 'UTF8'), 'SQL_ASCII') WHERE id = 3")
+        eventually(lambda: lines(tmp_path / "out") == ["a", "b", "café", "d"], "it resumes")

@@ -64,6 +64,11 @@ TEST(AmqpConnector, ConfirmsMayComeOutOfOrderAndAfterAReturn) {
   EXPECT_EQ(confirms.unanswered(), 1U);
 }
 
+TEST(AmqpConnector, ReadsAStoredOpaqueHeader) {
+  const core::Headers stored{"\x08priority\x0d\x04high"};
+  EXPECT_EQ(*stored.begin(), (core::Header{"priority", "high", core::HeaderType::opaque}));
+}
+
 TEST(AmqpConnector, StreamPositionFormat) {
   for (const auto* text : {"2 first", "0 since 1700000000", "1 after 17 18446744073709551615"}) EXPECT_EQ(StreamPosition::parse(text).value().format(), text);
   for (const auto* text : {"", "0", "0 after 17", "0 before 1 2"}) EXPECT_FALSE(StreamPosition::parse(text)) << text;

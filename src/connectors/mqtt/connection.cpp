@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/message_id.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/net/dial.hpp"
 
@@ -66,7 +67,7 @@ core::Error refusal(const std::string& name, int reason) {
     case 5:
     case MQTT_RC_BAD_USERNAME_OR_PASSWORD:
     case MQTT_RC_NOT_AUTHORIZED:
-    case MQTT_RC_BANNED: return core::permission_denied(why);
+    case MQTT_RC_BANNED: return core::permission_denied(why + " (check the login, client_id and topic)");
     case MQTT_RC_SESSION_TAKEN_OVER: return core::unavailable(why + ": another client has the same client_id");
     case 2:
     case MQTT_RC_CLIENTID_NOT_VALID:
@@ -100,7 +101,8 @@ Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::
 
 Result<std::string> Connection::probe(Server server) {
   Listener ignored;
-  server.client_id.clear();
+  // The same id would disconnect a running source. A server may accept only ids with a certain prefix.
+  if (!server.client_id.empty()) server.client_id += "-" + core::MessageId::generate().str().substr(28);
   FLEXI_TRY(open(server, std::chrono::seconds(0), ignored, Clock::now() + kAnswer));
   return std::string();
 }

@@ -17,7 +17,7 @@ struct CommonOptions {
 
   void describe(runtime::OptionVisitor& v) {
     v.field("version", version, "Of the protocol; 3.1.1 has neither headers nor content types", {.one_of = "5, 3.1.1"});
-    v.field("client_id", client_id, "The name by which the server knows us, which no other client of it may have");
+    v.field("client_id", client_id, "The MQTT client identifier; no other client of the server may have it");
     tls.describe(v);
   }
 };

@@ -216,17 +216,18 @@ static bool lacks_subject(Client& client, const Server& server, const std::strin
   return names && std::ranges::count(texts_at(names.value(), "/streams"), stream) == 0;
 }
 
-Result<std::string> probe_subject(const Server& server) {
+Result<std::string> probe_subject(const Server& server, const StreamCheck& check) {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   Client client(server);
   FLEXI_TRY(client.connect(deadline));
   JetStreamApi api(client, deadline);
   FLEXI_TRY(const auto stream, api.find_stream({}));
   if (stream.empty()) return std::string("core NATS: disconnected subscribers miss messages");
-  FLEXI_TRY(api.stream_info(stream));
+  FLEXI_TRY(const auto info, api.stream_info(stream));
   if (lacks_subject(client, server, stream, deadline))
     return core::not_found(server.name + ": the stream " + stream + " does not have this subject (see: nats stream info " + stream + ")");
-  return "stream " + stream;
+  FLEXI_TRY(const auto warning, check ? check(api, stream, info) : std::string());
+  return "stream " + stream + (warning.empty() ? "" : ", but " + warning);
 }
 
 }  // namespace flexi::connectors::nats

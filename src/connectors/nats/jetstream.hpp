@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -91,7 +92,10 @@ struct PublishAck {
 /// @return invalid_argument if the stream can never store this message; unavailable if it refused it for another reason
 core::Result<PublishAck> parse_publish_ack(const Frame& reply, const std::string& endpoint_name);
 
+/// Further checks of the subject's stream. @return a warning, or nothing
+using StreamCheck = std::function<core::Result<std::string>(JetStreamApi&, const std::string& name, const StreamInfo&)>;
+
 /// Source::probe() and Destination::probe().
-core::Result<std::string> probe_subject(const Server& server);
+core::Result<std::string> probe_subject(const Server& server, const StreamCheck& check = {});
 
 }  // namespace flexi::connectors::nats

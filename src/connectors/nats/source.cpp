@@ -51,20 +51,12 @@ class NatsSource final : public core::Source {
   bool redelivers() const override { return true; }
 
   Result<std::string> probe() override {
-    FLEXI_TRY(const auto description, probe_subject(server_));
-    if (!options_.peek && ownership_ == Ownership::own) return description;
-    Client client(server_);
-    const auto deadline = Clock::now() + kSetupTimeout;
-    FLEXI_TRY(client.connect(deadline));
-    JetStreamApi api(client, deadline);
-    FLEXI_TRY(const auto name, api.find_stream({}));
-    if (name.empty()) return description;
-    FLEXI_TRY(const auto stream, api.stream_info(name));
-    FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
-    const auto consumer = options_.peek ? core::not_found("") : api.consumer_info(name, options_.group);
-    if (!consumer) return description;
-    FLEXI_TRY(const auto warning, check_consumer(stream, consumer.value()));
-    return warning.empty() ? description : description + ", but " + warning;
+    return probe_subject(server_, [this](JetStreamApi& api, const std::string& name, const StreamInfo& stream) -> Result<std::string> {
+      FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
+      if (options_.peek || ownership_ == Ownership::own) return std::string();
+      const auto consumer = api.consumer_info(name, options_.group);
+      return consumer ? check_consumer(stream, consumer.value()) : std::string();
+    });
   }
 
  private:

@@ -206,6 +206,9 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     message = row.substr(kMessageAt);
   };
   auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)", on_row, kQueryTimeout);
+  if (!copied && copied.error().detail.starts_with("PostgreSQL 22021"))  // a SQL_ASCII database stores any bytes
+    copied.error().message = (rows > 0 ? "the row after " + cursor_name_ + " " + std::to_string(number) : "the next row") +
+                             " is not valid UTF-8 (reading resumes once it is corrected)";
   if (!copied) return about(*address_, std::move(copied).error());
   if (repeated) return unsuitable_cursor("is " + std::to_string(number) + " in several rows");
   release();

@@ -98,6 +98,7 @@ TEST(RedisSession, KnowsWhatAnErrorMeans) {
   EXPECT_EQ(kind_of("ERR Error running script (call to f_17): @user_script:3: @user_script: 3: -READONLY You can't write against a read only replica."),
             ErrorKind::unavailable);
   EXPECT_EQ(kind_of("WRONGPASS invalid username-password pair or user is disabled."), ErrorKind::permission_denied);
+  EXPECT_NE(session.classify("ERR The user executing the script can't run this command").message.find("lists the commands"), std::string::npos);
   EXPECT_EQ(kind_of("WRONGTYPE Operation against a key holding the wrong kind of value"), ErrorKind::invalid_argument);
   EXPECT_EQ(kind_of("NOGROUP No such key 'orders' or consumer group 'us'"), ErrorKind::not_found);
   EXPECT_EQ(kind_of("ASK 3999 four:6379"), ErrorKind::unavailable);
