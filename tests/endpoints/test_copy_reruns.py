@@ -23,7 +23,7 @@ def test_says_where_it_starts(tmp_path):
     assert "in: resuming at line 4" in run_copy(tmp_path, "in", "out").said
     assert out.read_text() == numbered(0, 5)
     out.unlink()
-    assert "although out no longer exists (--restart" in run_copy(tmp_path, "in", "out").said
+    assert "although out does not exist (--restart" in run_copy(tmp_path, "in", "out").said
     for times in (1, 2):
         run_copy(tmp_path, "in", "out", "--restart")
         assert out.read_text() == times * numbered(0, 5)

@@ -4,11 +4,13 @@
 import datetime
 import decimal
 import json
+import re
 
 import pytest
 import running  # noqa: F401, I001  extends the import path
-from copying import json_lines, kill_behind_a_delivery, run_copy
+from copying import copying, json_lines, kill_behind_a_delivery, run_copy
 from test_postgres import server  # noqa: F401
+from waiting import eventually
 
 
 def rejects(folder):
@@ -91,7 +93,7 @@ def test_a_cursor_that_would_skip_rows_is_refused_with_advice_that_works(server,
     for _ in range(2):
         said = run_copy(tmp_path, server.source("lines"), "-", "--drain", *limit, status=1).said
         assert problem in said
-    server.run(said.rpartition("To add one: ")[2].splitlines()[0])
+    server.run(said.rpartition("If there is none: ")[2].splitlines()[0])
     rows = json_lines(run_copy(tmp_path, server.source("lines") + "?cursor=position", "-", "--peek").stdout)
     assert [(row["id"],) for row in rows] == server.run("SELECT id FROM lines ORDER BY position")
 
@@ -180,3 +182,37 @@ def test_a_sequence_that_can_skip_rows_is_reported(server, tmp_path, option, sta
     table = "numbered_" + option.split()[0].lower()
     server.run(f"CREATE TABLE {table} (id int GENERATED ALWAYS AS IDENTITY ({option}), payload json)")
     assert said in run_copy(tmp_path, server.source(table), "-", "--drain", status=status).said
+
+
+def test_a_table_with_a_payload_column_is_replicated_with_payload_none(server, tmp_path):
+    server.run("CREATE TABLE notices (id int PRIMARY KEY, topic text, payload jsonb); CREATE TABLE replica (LIKE notices INCLUDING ALL)")
+    server.run("""INSERT INTO notices VALUES (1, 'a', '{"id":77}'), (2, 'b', '{"id":77}')""")
+    source = server.source("notices")
+    assert 'only its column "payload" is read, not "topic" (add ?payload=none' in run_copy(tmp_path, source, "-", "--peek").said
+    assert 'it has no column "body", so whole rows are read' in run_copy(tmp_path, source + "?payload=body", "-", "--peek").said
+    assert "warning" not in run_copy(tmp_path, source + "?payload=payload", "-", "--peek").said
+    assert "warning" not in run_copy(tmp_path, source + "?payload=none", server.destination("replica") + "?upsert=id", "--drain").said
+    assert server.run("TABLE replica") == server.run("TABLE notices")
+
+
+def test_failures_of_a_corrected_file_are_told_apart(server, tmp_path):
+    server.run("CREATE TABLE corrected (id int PRIMARY KEY, price numeric(4, 2))")
+    file, url = tmp_path / "Bestände (1).csv", server.destination("corrected") + "?upsert=id"
+    file.write_text("id,price\n1,1990\n")
+    said = run_copy(tmp_path, file.name, url, status=1).said
+    assert ("\nBestände (1).csv:2: " in said, "use --restart" in said, "earlier runs" in said) == (True, True, False), said
+    file.write_text("id,price\n1,19.90\n")
+    assert "1 message failed in earlier runs. If you have corrected the source since, use --discard-failed" in run_copy(tmp_path, file.name, url, status=1).said
+    assert "earlier runs" not in run_copy(tmp_path, file.name, url, "--discard-failed").said
+    assert server.run("SELECT price::text FROM corrected") == [("19.90",)]
+
+
+def test_the_advice_for_a_missing_right_to_the_cursor_table_works(server, tmp_path):
+    server.run("CREATE ROLE loader LOGIN PASSWORD 'flexi-test-secret'; CREATE SCHEMA locked; CREATE TABLE locked.rows (n int)")
+    server.run("GRANT USAGE ON SCHEMA locked TO loader; GRANT INSERT ON locked.rows TO loader")
+    (tmp_path / "in").write_text('{"n":1}\n')
+    with copying(tmp_path, "in", server.destination("locked.rows").replace("//postgres:", "//loader:")) as copy:
+        advice = eventually(lambda: re.search(r"CREATE TABLE IF NOT EXISTS .*? TO ROLE", copy.said()), "it says what to do")
+        server.run(advice[0].replace("\\", "").replace("TO ROLE", "TO loader"))
+        assert copy.wait(60) == 0, copy.said()
+    assert server.run("TABLE locked.rows") == [(1,)]

@@ -9,7 +9,7 @@ import certificates
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 import nats_users
-from copying import append_lines, copying, kill_behind_a_delivery
+from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from flow_support import action, serve  # noqa: F401
 from nats_system import Nats
 from program import BINARY, clean_environment
@@ -127,6 +127,10 @@ def test_core_nats_is_warned_of(options, warned, tmp_path):
     run = subprocess.run([BINARY, "check-config"], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=20)
     assert run.returncode == 0
     assert ("warning: actions.orders.from has nats://localhost/orders, which " in run.stderr and warned in run.stderr) if warned else run.stderr == ""
+
+
+def test_a_copy_to_a_subject_without_a_stream_warns(nats, tmp_path):
+    assert "loses messages if no JetStream stream" in run_copy(tmp_path, "-", f"nats://127.0.0.1:{nats.port}/unstored", stdin=b"1\n").said
 
 
 def test_logins(tmp_path):

@@ -188,4 +188,4 @@ def test_a_table_replica(reader, postgresql, pg_database):
     source = postgresql.add_database()
     reader.cook("table-replica", SOURCE_URL=url_of(postgresql, source), REPLICA_URL=url_of(postgresql, pg_database.name))
     postgresql.delete_database(source)
-    assert pg_database.run("SELECT id, amount::text FROM payments ORDER BY id") == [(1, "19.90"), (2, "5"), (3, "250")]
+    assert pg_database.run("SELECT id, amount::text FROM invoices ORDER BY id") == [(1, "19.90"), (2, "5"), (3, "250")]

@@ -45,7 +45,7 @@ void add_send(Commands& commands) {
                  "  flexiconnect send log name=shop data=\"out of stock\" severity=error\n"
                  "  flexiconnect send log --payload '{\"name\":\"event\",\"data\":\"hello\"}' --via http --json\n"
                  "  flexiconnect send mail to=you@example.com subject=Hi message=Hello\n"
-                 "  echo secret | flexiconnect send auth email=admin@example.com");
+                 "  echo verysecret | flexiconnect send auth email=admin@example.com");
 }
 
 void add_tail(Commands& commands) {

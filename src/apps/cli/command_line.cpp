@@ -23,7 +23,7 @@ constexpr const char* kFooter =
     "  flexiconnect --http-listen 127.0.0.1:0         … on a free port, which is printed\n"
     "  flexiconnect send log name=event data=hello --ack stored\n"
     "  flexiconnect send mail to=you@example.com subject=Hi message=Hello\n"
-    "  echo secret | flexiconnect send auth email=admin@example.com\n"
+    "  echo verysecret | flexiconnect send auth email=admin@example.com\n"
     "  flexiconnect tail --name event\n"
     "  flexiconnect top                               the flows, live\n"
     "  flexiconnect messages search --field order=17\n"

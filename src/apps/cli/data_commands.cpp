@@ -71,10 +71,10 @@ std::string counted(const Waiting& waiting) {
   return std::to_string(all) + (all == 1 ? " message waits" : " messages wait") + " in the backup's queue (" + in_words(each) + ")";
 }
 
-constexpr const char* kTwice = "Kept, they go out when a server starts on the folder, also those that have gone out since the backup was made.\n";
+constexpr const char* kTwice = "Kept messages are delivered at the next start, even if they have been delivered since the backup.\n";
 
 Result<Queued> ask(const Waiting& waiting) {
-  std::cerr << counted(waiting) << ".\n" << kTwice << "Parked, they stand among the failed messages, from where you can replay them.\n";
+  std::cerr << counted(waiting) << ".\n" << kTwice << "Parked messages become dead letters, which you can replay.\n";
   for (std::string answer;;) {
     std::cerr << "Keep or park them? [keep/park] " << std::flush;
     if (!std::getline(std::cin, answer)) return core::cancelled("nothing was restored");

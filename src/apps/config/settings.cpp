@@ -407,6 +407,10 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   read_as_meant(loaded.settings, Settings::of(role, profile));
   for (auto& [name, action] : loaded.settings.actions) action.protected_is_set = origins.contains("actions." + name + ".protected");
   append(warnings, doubts);
+  const auto& smtp = loaded.settings.smtp;
+  const bool is_local = smtp.host.empty() || smtp.host == "localhost" || smtp.host == "::1" || smtp.host.starts_with("127.");
+  if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
+    warnings.push_back({"smtp.encryption", "is none, so the password is sent unencrypted: set MAIL_ENCRYPTION to tls (port 587) or ssl (465)"});
   append(warnings, endpoint_warnings(loaded.settings.actions));
   if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);

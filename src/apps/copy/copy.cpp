@@ -5,6 +5,7 @@
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/copy_run.hpp"
+#include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/open_file.hpp"
 
@@ -29,7 +30,7 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
 void announce_nothing_new(const CopyAddresses& addresses, const CopyObserver& observer) {
   std::string notice = "already copied: the source has nothing new";
   for (const auto& entry : addresses.action.to)
-    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " no longer exists";
+    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " does not exist";
   observer.notice(notice + " (--restart copies it again)");
 }
 
@@ -48,6 +49,7 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   FLEXI_TRY(const auto state, CopyState::open(settings.data_dir, addresses, request));
   settings.data_dir = state->folder();
   settings.actions = {{kCopyAction, addresses.action}};
+  for (const auto& warning : endpoint_warnings(settings.actions)) observer.notice("warning: this copy " + warning.message);
   announce_start(*state, addresses, request, observer);
 
   FLEXI_TRY(auto outcome, run_copy(settings, request, addresses, *state, observer));

@@ -25,9 +25,11 @@ struct Copied {
   std::uint64_t skipped = 0;               ///< of `written`: Destination::skipped_records()
   std::uint64_t escaped_cells = 0;
   std::int64_t waiting = 0, failed = 0;  ///< including earlier runs
+  std::int64_t failed_earlier = 0;       ///< of `failed`, and not retried in this run
   double fraction_read = -1;             ///< of this run's input; negative: unknown
   End end = End::running;
   bool has_unread = false;  ///< it was interrupted before the end of a finite source
+  bool can_reread = false;  ///< the source is a file, which --restart parses again
   std::string failure{};    ///< of the source, or else of a destination
   std::vector<std::string> reasons{};  ///< of some failed messages
   std::string folder{};                ///< of its state; empty: none is kept

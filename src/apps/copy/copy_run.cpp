@@ -9,6 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <filesystem>
+#include <utility>
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/failed_messages.hpp"
@@ -92,13 +93,15 @@ class CopyRun {
     destinations_.clear();
     copied.has_unread = end_ == Copied::End::interrupted && (request_.drain || (addresses_.source_path && !addresses_.follows));
     if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
+    copied.failed_earlier = request_.retry_failed ? 0 : earlier_.dead;
+    copied.can_reread = addresses_.source_path.has_value();
     FLEXI_TRY(copied.reasons, last_reasons(flows_.pipeline()));
     if (!request_.rejects.empty()) {
       FLEXI_TRY(write_rejects(flows_.pipeline(), request_.rejects));
     }
     if (request_.discard_failed) {
       FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::discard));
-      copied.failed = copied.failed - (request_.retry_failed ? 0 : earlier_.dead);  // only this run's are news
+      copied.failed -= std::exchange(copied.failed_earlier, 0);  // only this run's are news
       copied.reasons.erase(copied.reasons.begin(), copied.reasons.end() - std::min(copied.failed, std::ssize(copied.reasons)));
     }
     return copied;

@@ -145,7 +145,10 @@ Result<void> AllTransports::serve(const Served& served, std::vector<Listening>& 
       all.push_back({transport.via(), std::move(server)});
       return core::ok();
     };
-    if (done && !transport.listen().empty()) done = serve_it();
+    if (!done || transport.listen().empty()) return;
+    done = serve_it();
+    if (!done && done.error().message.starts_with("can't listen on "))
+      done.error().message += " (choose another address with --" + std::string(core::to_string(transport.via())) + "-listen)";
   });
   return done;
 }

@@ -101,9 +101,10 @@ class FilesReader {
   Result<bool> open_reader(TrackedFile& file) {
     FLEXI_TRY(open(file));
     const auto path = file.mark.rotated ? file.mark.name : shown_path(file);  // its extension decides the format
+    const bool fits_hop = std::ranges::all_of(path, [](unsigned char c) { return c > ' ' && c < 0x7f && c != '@'; });
     auto reader =
         std::make_unique<RecordReader>(file.file, RecordReader::Context{intake_, options_, path, file.mark.file + " " + std::to_string(file.mark.begun),
-                                                                        files_.names_several(), [this] { return push(); }});
+                                                                        files_.names_several() || !fits_hop, [this] { return push(); }});
     FLEXI_TRY(const bool unchanged, reader->resume(file.mark.position));
     if (unchanged) file.reader = std::move(reader);
     return unchanged;

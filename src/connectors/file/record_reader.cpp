@@ -134,7 +134,7 @@ void RecordReader::add(std::string_view value, std::string_view defect, std::int
   const auto& partition = context_.partition;
   core::Origin origin{.partition = partition,
                       .sequence = partition.empty() ? 0 : static_cast<std::uint64_t>(offset),
-                      .location = {context_.is_one_of_several ? std::string_view(context_.path) : std::string_view(), line},
+                      .location = {context_.names_file ? std::string_view(context_.path) : std::string_view(), line},
                       .is_csv_row = is_table(format_),
                       .defect = defect};
   if (needs_dedup_keys_ && !partition.empty()) origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));

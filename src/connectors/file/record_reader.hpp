@@ -21,7 +21,7 @@ class RecordReader {
     const ReadOptions& options;
     std::string path;            ///< as the user is shown it; "-" is standard input
     std::string partition;       ///< Origin::partition; empty: a stream, which has no positions
-    bool is_one_of_several;      ///< the records must name their file
+    bool names_file;             ///< in each record; otherwise errors take the name from the source's hop
     std::function<bool()> push;  ///< Intake::push() with a checkpoint that includes position()
   };
   /// What becomes of a last record without a line end.

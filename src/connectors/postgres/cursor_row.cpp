@@ -14,18 +14,15 @@ namespace {
 constexpr std::chrono::milliseconds kCursorTimeout{3'500};
 
 std::string cursor_table_of(const Table& table) { return pg::quoted_name(table.schema) + ".flexiconnect_cursors"; }
-std::string create_cursor_table(const Table& table) {
-  return "CREATE TABLE " + cursor_table_of(table) + " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
-}
+constexpr const char* kCursorColumns = " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
 
 }  // namespace
 
 Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values) {
   auto rows = table.connection->ask(sql, values, kCursorTimeout);
-  if (!rows && table.connection->state() == "42501")
-    rows.error().message =
-        "the table has no column for message ids, and the role may not keep its position in " + cursor_table_of(table) +
-        ". Outside a cluster, ?upsert= with the table's key needs none; otherwise grant SELECT, INSERT and UPDATE after: " + create_cursor_table(table);
+  if (const auto name = cursor_table_of(table); !rows && table.connection->state() == "42501")
+    rows.error().message = "the role may not keep its position in " + name + ". To fix it, with the role's name for ROLE: CREATE TABLE IF NOT EXISTS " + name +
+                           kCursorColumns + "; GRANT SELECT, INSERT, UPDATE ON " + name + " TO ROLE";
   return rows;
 }
 
@@ -33,7 +30,7 @@ Result<std::string> ensure_cursor_table(Table& table) {
   auto name = cursor_table_of(table);
   FLEXI_TRY(const auto missing, ask_about_cursors(table, "SELECT to_regclass($1::text) IS NULL", {pg::text(name)}));
   if (missing.integer(0, 0) != 0) {
-    FLEXI_TRY(ask_about_cursors(table, create_cursor_table(table), {}));
+    FLEXI_TRY(ask_about_cursors(table, "CREATE TABLE " + name + kCursorColumns, {}));
   }
   return name;
 }

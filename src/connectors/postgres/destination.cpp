@@ -88,6 +88,7 @@ class TableDestination final : public core::Destination {
       return core::unavailable(address_.name + ": without a journal, the table needs ?upsert= or a column for message ids. To fix it: ALTER TABLE " +
                                address_.table + " ADD COLUMN \"message_id\" text UNIQUE");
     auto cursor = CursorRow::load(table_, writer);
+    if (!cursor && table_.connection->state() == "42501") cursor.error().message += " (or add ?upsert= with the table's key, which needs no position)";
     if (!cursor) return about(address_, std::move(cursor).error());
     cursor_ = std::move(cursor).value();
     return core::ok();

@@ -39,6 +39,18 @@ std::string literal(std::string_view text) {
   return quoted + "'";
 }
 
+/// Whether a message is one column or the whole row depends on the table, which the address may not have meant.
+std::string payload_warning(const Table& table, const SourceColumns& columns) {
+  const bool has_payload = table.find(columns.payload) != nullptr;
+  if (!has_payload && columns.is_payload_given && columns.payload != "none")
+    return "it has no column " + quoted_name(columns.payload) + ", so whole rows are read (to confirm that, write ?payload=none)";
+  if (!has_payload || columns.is_payload_given) return {};
+  for (const auto& [name, column] : table.columns)
+    if (name != columns.payload && name != columns.cursor && name != "message_id")
+      return "only its column \"payload\" is read, not " + quoted_name(name) + " (add ?payload=none for whole rows, or ?payload=payload to confirm)";
+  return {};
+}
+
 }  // namespace
 
 Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted) {
@@ -46,6 +58,7 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
+  if (outbox.warning_.empty()) outbox.warning_ = payload_warning(outbox.table_, columns);
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
@@ -87,7 +100,7 @@ Result<void> Outbox::check_sequence() {
 
 core::Error Outbox::unsuitable_cursor(const std::string& problem) const {
   return core::invalid_argument(address_->name + ": the column \"" + cursor_name_ + "\" " + problem +
-                                ": ?cursor= must name an integer column that increases from row to row. To add one: ALTER TABLE " + address_->table +
+                                ": ?cursor= must name an integer column that increases from row to row. If there is none: ALTER TABLE " + address_->table +
                                 " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
 }
 

@@ -14,6 +14,7 @@ namespace flexi::connectors::postgres {
 
 struct SourceColumns {
   std::string cursor = "id", payload = "payload";
+  bool is_payload_given = false;
 };
 
 /// The queries that a source makes about its table or view.
@@ -33,7 +34,7 @@ class Outbox {
 
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
-  /// Why rows may be skipped. Empty: they will not be.
+  /// Why rows or columns may be left out. Empty: none will be.
   const std::string& warning() const { return warning_; }
   core::Result<State> state();
   /// The transactions that may have drawn a number for a row that is not committed yet.

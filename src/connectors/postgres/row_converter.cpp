@@ -50,7 +50,7 @@ bool is_special_number(std::string_view text) {
 
 void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("id", id, "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates", {.never_empty = true});
-  v.field("payload", payload, "The column for the message; without it, the message's fields go into the columns of the same names");
+  v.field("payload", payload, "The column for the message. Without such a column, or with none, its fields go into the columns of the same names");
   v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
   v.field("envelope", envelope, "With no, the payload column gets the message's own value, without its key and headers");
   v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes", {.one_of = "rows, changes"});

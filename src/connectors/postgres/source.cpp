@@ -29,7 +29,7 @@ struct ReadOptions {
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v) {
     v.field("cursor", columns.cursor, "An integer column that increases from row to row", {.never_empty = true});
-    v.field("payload", columns.payload, "The column that is the message; without it, the whole row is");
+    v.field("payload", columns.payload, "The column that is the message. Without such a column, or with none, the whole row is");
     v.field("listen", listen, "The NOTIFY channel that announces new rows; by default the table's name");
     v.field("poll", poll, "How often to query without a notification", {.least = 10});
     changes.describe(v);
@@ -240,6 +240,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   const auto is_given = [&from](std::string_view name) { return std::ranges::any_of(from.options, [name](auto& option) { return option.first == name; }); };
   if (is_given("changes")) return make_change_source(from, options.changes, options.tls);
   if (is_given("snapshot") || is_given("slot") || is_given("publication")) return from.wrong("the options snapshot, slot and publication require changes");
+  options.columns.is_payload_given = is_given("payload");
   FLEXI_TRY(auto address, TableAddress::of(from, options.tls));
   return std::unique_ptr<core::Source>(std::make_unique<TableSource>(std::move(address), std::move(options)));
 }

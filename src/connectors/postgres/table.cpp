@@ -45,11 +45,10 @@ std::string meaning_of(const std::string& state, const std::map<std::string, std
 }  // namespace
 
 void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
-  v.field("sslmode", sslmode, "As libpq has it: verify-full checks the server's certificate",
-          {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
-  v.field("sslrootcert", sslrootcert, "Certificates to check it by; by default the system's");
+  v.field("sslmode", sslmode, "As in libpq; verify-full checks the server's certificate", {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
+  v.field("sslrootcert", sslrootcert, "CA certificates that verify the server; by default the system's");
   v.field("sslcert", sslcert, "The client certificate's file");
-  v.field("sslkey", sslkey, "The file of its private key");
+  v.field("sslkey", sslkey, "The file of the client's private key");
   v.field("channel_binding", channel_binding, "require: bind the SCRAM login to the TLS connection");
 }
 

@@ -88,7 +88,10 @@ Result<Endpoint> parse_expanded(std::string_view url) {
     }
     split(authority, ',', [&](std::string_view host) { endpoint.hosts.emplace_back(host); });
     endpoint.name.append(authority);
-    if (const auto advice = runtime::advice(runtime::read_login(url)); !advice.empty()) return endpoint.wrong(advice);
+    if (const auto advice = runtime::advice(runtime::read_login(url)); !advice.empty()) {
+      endpoint.name = endpoint.scheme + "://***";  // what was read as the host may be part of the password
+      return endpoint.wrong(advice);
+    }
     // "file:///tmp/x" has no host, and its path begins with the slash.
     if (!authority.empty() && !rest.empty()) endpoint.name += '/', rest.remove_prefix(1);
   }

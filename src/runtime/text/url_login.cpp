@@ -20,6 +20,13 @@ std::size_t end_of_names(std::string_view rest) {
   return std::min(options == rest.npos ? options : rest.find('=', options), rest.size());
 }
 
+/// "app:pass/word…" cannot be a host and a port.
+bool has_word_as_port(std::string_view rest) {
+  const auto host = rest.substr(0, rest.find_first_of("/?,["));
+  const auto colon = host.find(':');
+  return colon != host.npos && host.find_first_not_of("0123456789", colon + 1) != host.npos && host.find("${") == host.npos;
+}
+
 /// Source: RFC 3986, 2.1 (percent-encoding) and 2.2 (reserved characters)
 std::string escapes_for(std::string_view login) {
   static constexpr char kHex[] = "0123456789ABCDEF";
@@ -44,6 +51,7 @@ UrlLogin read_login(std::string_view url) {
   const auto rest = url.substr(begin);
   const auto first = rest.find('@');
   const bool has_login = first < rest.find('/');
+  if (!has_login && first != rest.npos && has_word_as_port(rest)) return {Reading::wrong, escapes_for(rest.substr(0, rest.rfind('@')))};
   const auto hosts = has_login ? first + 1 : 0;
   const auto names = rest.substr(hosts, end_of_names(rest.substr(hosts)));
   const auto last = names.rfind('@');
