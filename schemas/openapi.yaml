@@ -5,45 +5,46 @@ info:
   version: 0.2.0
   summary: One message, any transport, stored once.
   description: |
-    **One envelope.** Every answer in JSON is `{"error": bool, "message": string, "data": any}`; `data` is left out where there is
-    none, and `next`, the cursor of the next page, on the last page.
+    **Envelope.** Every JSON response is `{"error": bool, "message": string, "data": any}`. `data` is omitted if there is none.
+    `next` is the cursor of the next page, and is omitted on the last page.
 
-    **A 202 is the truth.** With `ack: accepted` the message is durably queued, with `ack: stored` its destination has it. Logs that go by
-    the queue default to `accepted`, everything else to `stored`.
+    **Acknowledgements.** A 202 means that the message is durably queued (`ack: accepted`) or that its destination has it (`ack: stored`).
+    Logs sent through the queue default to `accepted`, everything else to `stored`.
 
-    **Stored once.** Give an `Idempotency-Key` and repeat the request as often as you like: the same key with the same payload is stored
-    once (`X-Flexi-Duplicate: true` from the second time on), with another payload it is 409.
+    **Idempotency.** A request with an `Idempotency-Key` is safe to repeat. The same key with the same payload is stored once, and
+    repeats return `X-Flexi-Duplicate: true`. The same key with a different payload returns 409.
 
-    **Every answer names its message** and the way it went: `X-Flexi-Id`, `X-Flexi-Way`; an error the last way that was tried, and none
-    where none was.
+    **Message id and transport.** Every response reports them in `X-Flexi-Id` and `X-Flexi-Way`. An error reports the last transport
+    tried, if any.
 
-    **A login gives a token** in `X-Flexi-Token` (the body is the contract's): a JWT that `GET /me`, administration and actions that are
-    `protected` take as `Authorization: Bearer …` until it expires. Failed logins of one account from one address must wait longer and
-    longer; while they must, the answer is the same 401 after the same time.
+    **Tokens.** A login returns a JWT in `X-Flexi-Token`, so that the body stays as the contract defines it. Until it expires, `GET /me`,
+    administration routes and `protected` actions accept it as `Authorization: Bearer …`. Repeated failed logins to one account from
+    one address cause a growing lockout, during which a login gets the same 401 after the same delay.
 
-    **Bodies as your client sends them.** Contract calls take JSON whatever `Content-Type` says. A byte order mark, gzip, deflate, UTF-16 and
-    the charset that `Content-Type` names are understood; the limit of 1 MiB holds for the unpacked text.
+    **Request bodies.** Contract calls accept JSON regardless of `Content-Type`. A byte order mark, gzip, deflate, UTF-16 and the
+    charset in `Content-Type` are supported. The 1 MiB limit applies to the decompressed text.
 
-    **Two surfaces.** The broker takes `POST /`, `/handle` and `/log-gRPC`; the services behind it take `/authenticate`, `/log`, `/send`
-    and `/actions/{action}`. In the all-in-one process both are at one address.
+    **Broker and services.** The broker serves `POST /`, `/handle` and `/log-gRPC`. The services serve `/authenticate`, `/log`, `/send`
+    and `/actions/{action}`. The all-in-one process serves both at one address.
 
-    **Who may read.** Contract calls are open to any origin. Reading and administration answer the same origin only and, off loopback,
-    want the administrator's token, or that of a login of a user who is an administrator (`authentication.administrators`). What a proxy sends on (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) is off loopback.
+    **Access.** Contract calls are open to any origin. Reading and administration are same-origin by default, and remote (non-loopback)
+    callers need the administrator's token or the login token of a user in `authentication.administrators`. A request with a proxy
+    header (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) counts as remote.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
 servers:
   - url: /
-    description: Where this description came from
+    description: The server that serves this document
 tags:
   - name: contract
-    description: Calls of the contract, open to any origin
+    description: Contract calls, open to any origin
   - name: webhooks
-    description: What others' systems send
+    description: Webhooks from external systems
   - name: administration
     description: Reading and administration
   - name: process
-    description: What every process answers
+    description: Routes that every process serves
 security:
   - {}
 
@@ -52,7 +53,7 @@ paths:
     get:
       tags: [process]
       operationId: page
-      summary: The test page
+      summary: Get the test page
       responses:
         "200":
           description: The page
@@ -62,10 +63,10 @@ paths:
     post:
       tags: [contract]
       operationId: hit
-      summary: Hits the broker
+      summary: Check that the broker responds
       description: |
-        Answers without doing anything. A body may be left out; else it must be one JSON value. The answer is always the same: it names
-        neither a message (`X-Flexi-Id`) nor a way (`X-Flexi-Way`), for there is none.
+        Does nothing. The body is optional; if present, it must be one JSON value. The response is always the same, and has no
+        `X-Flexi-Id` or `X-Flexi-Way` because no message is sent.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
       requestBody:
@@ -76,7 +77,7 @@ paths:
             example: {}
       responses:
         "200":
-          description: The broker is there
+          description: The broker is running
           content:
             application/json:
               schema: {$ref: "#/components/schemas/EmptyEnvelope"}
@@ -88,10 +89,10 @@ paths:
     post:
       tags: [contract]
       operationId: handle
-      summary: Hands a message to the service that owns its action
+      summary: Send a message to the service that owns its action
       description: |
-        The message stands in the field named as the action. `via`, `ack` and `id` stand in the body or in their headers; given in both,
-        they must agree.
+        The payload goes in the field named after the action. `via`, `ack` and `id` can be set in the body or in their headers. If set in both,
+        the values must match.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/Via"
@@ -109,16 +110,16 @@ paths:
                 summary: A log entry, through the queue
                 value: {action: log, log: {name: event, data: Some kind of data}}
               log-direct:
-                summary: A log entry, stored before the answer
+                summary: A log entry, stored before the response
                 value: {action: log, via: http, ack: stored, log: {name: event, data: Some kind of data}}
               auth:
-                summary: Checks credentials
+                summary: A login
                 value: {action: auth, auth: {email: admin@example.com, password: verysecret}}
               mail:
                 summary: A mail
                 value: {action: mail, mail: {from: me@example.com, to: you@example.com, subject: Test email, message: Hello world!}}
               mail_in_full:
-                summary: A mail with all that may go with it
+                summary: A mail with all optional fields
                 value:
                   action: mail
                   mail:
@@ -134,7 +135,7 @@ paths:
                     attachments: [{name: hello.txt, content_type: text/plain, content: SGVsbG8h}]
       responses:
         "202":
-          description: Done, or durably queued, as `ack` asks
+          description: Completed or durably queued, depending on `ack`
           headers:
             X-Flexi-Id: {$ref: "#/components/headers/Id"}
             X-Flexi-Way: {$ref: "#/components/headers/Way"}
@@ -150,18 +151,18 @@ paths:
                   - $ref: "#/components/schemas/UserEnvelope"
                   - $ref: "#/components/schemas/RefusedEnvelope"
               examples:
-                log: {summary: By the queue, value: {error: false, message: logger via RabbitMQ}}
+                log: {summary: Through the queue, value: {error: false, message: logger via RabbitMQ}}
                 log-direct: {summary: Directly, value: {error: false, message: logged}}
                 mail: {summary: Mail, value: {error: false, message: Message sent to you@example.com}}
-                mail-queued: {summary: "Mail with ack accepted: its receipt says what became of it", value: {error: false, message: queued for you@example.com}}
+                mail-queued: {summary: "Mail with ack accepted: its receipt shows the outcome", value: {error: false, message: queued for you@example.com}}
                 mail-refused:
-                  summary: Mail that others got
+                  summary: Mail with a refused recipient
                   value:
                     error: false
                     message: Message sent to ann@example.com, bob@example.com
                     data: {refused: [{address: bob@example.com, answer: 550 5.1.1 no such user here, waiting: false}]}
                 auth:
-                  summary: Credentials match
+                  summary: Valid credentials
                   value:
                     error: false
                     message: Authenticated
@@ -178,7 +179,7 @@ paths:
     post:
       tags: [contract]
       operationId: logByGrpc
-      summary: Stores a log entry by gRPC
+      summary: Store a log entry over gRPC
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/TimeoutMs"
@@ -206,10 +207,10 @@ paths:
     post:
       tags: [contract]
       operationId: authenticate
-      summary: Says whether credentials match
+      summary: Verify credentials
       description: >-
-        An unknown user, a wrong or empty password, an inactive user and one who must wait after failed logins get the same answer after the
-        same time. A password over 72 bytes is a 400 for everybody.
+        An unknown, inactive or locked-out user and a wrong or empty password all get the same response after the same delay.
+        A password over 72 bytes returns 400 for any user.
       parameters:
         - $ref: "#/components/parameters/Client"
         - $ref: "#/components/parameters/TimeoutMs"
@@ -222,7 +223,7 @@ paths:
             example: {email: admin@example.com, password: verysecret}
       responses:
         "202":
-          description: They match
+          description: The credentials are valid
           headers:
             X-Flexi-Id: {$ref: "#/components/headers/Id"}
             X-Flexi-Token: {$ref: "#/components/headers/Token"}
@@ -239,7 +240,7 @@ paths:
     post:
       tags: [contract]
       operationId: log
-      summary: Stores a log entry
+      summary: Store a log entry
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/MessageId"
@@ -265,7 +266,7 @@ paths:
     post:
       tags: [contract]
       operationId: send
-      summary: Renders a mail and sends it
+      summary: Render and send a mail
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/MessageId"
@@ -291,8 +292,8 @@ paths:
     post:
       tags: [administration]
       operationId: act
-      summary: Any action of a service, with its payload as the body
-      description: What FlexiConnect's own processes use among each other. The payload of `log`, `mail` and `auth` is that of their own calls.
+      summary: Call any action of a service, with the payload as the body
+      description: Used between FlexiConnect processes. `log`, `mail` and `auth` take the same payloads as their dedicated routes.
       parameters:
         - name: action
           in: path
@@ -331,10 +332,10 @@ paths:
     post:
       tags: [webhooks]
       operationId: hook
-      summary: A webhook of somebody else's, as a message of an action that has `hook`
+      summary: Receive a webhook as a message of an action that has `hook`
       description: |
-        Any bytes of any type. The signature is checked first, over the raw body: GitHub's, Stripe's, Slack's, that of Standard Webhooks or a plain HMAC, as the action's `hook`
-        says. The answer comes once the message is in the queue; delivered again, it is stored once. Other actions have no such path.
+        Accepts any body and content type. The signature is verified first, over the raw body, with the scheme in the action's `hook`: GitHub, Stripe, Slack, Standard Webhooks
+        or a plain HMAC. The response is sent once the message is queued, and a redelivery is stored only once. Actions without `hook` have no such path.
       parameters:
         - name: action
           in: path
@@ -352,7 +353,7 @@ paths:
             schema: {type: string, format: binary}
       responses:
         "200":
-          description: In the queue. The body is empty, but where Slack asks for its `challenge`
+          description: Queued. The body is empty, except in response to Slack's `challenge`
           headers:
             X-Flexi-Id: {$ref: "#/components/headers/Id"}
           content:
@@ -370,17 +371,17 @@ paths:
     get:
       tags: [administration]
       operationId: listLogs
-      summary: Log entries, newest first
+      summary: List log entries, newest first
       description: |
-        Where MongoDB has them and would take too long to look for parts of words, it looks for whole words, and `message` says so.
-        Times are RFC 3339, or shorter: `2026-11-24 09:30`, `1h` (so long ago), `today`, `yesterday`. One without a zone is taken as UTC, and `message` says so.
+        If a substring search would take too long on MongoDB, it falls back to whole words, and `message` says so.
+        Times are RFC 3339 or a short form: `2026-11-24 09:30`, `1h` (ago), `today`, `yesterday`. A time without a zone is UTC, and `message` says so.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: name, in: query, description: Exactly this name, schema: {type: string}, example: event}
-        - {name: q, in: query, description: "Terms between blanks: each stands in name or text, also within a word; case and accents make no difference", schema: {type: string}, example: kind data}
-        - {name: since, in: query, description: Not older than this, schema: {type: string, format: date-time}, example: "2026-01-01T00:00:00Z"}
-        - {name: until, in: query, description: Older than this, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
-        - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
+        - {name: name, in: query, description: The exact name, schema: {type: string}, example: event}
+        - {name: q, in: query, description: "Space-separated terms that all occur in the name or text, also within words, ignoring case and accents", schema: {type: string}, example: kind data}
+        - {name: since, in: query, description: At or after this time, schema: {type: string, format: date-time}, example: "2026-01-01T00:00:00Z"}
+        - {name: until, in: query, description: Before this time, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
+        - {name: trace, in: query, description: The trace id (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
         - $ref: "#/components/parameters/Field"
         - $ref: "#/components/parameters/Limit"
@@ -410,11 +411,11 @@ paths:
     get:
       tags: [administration]
       operationId: getLog
-      summary: One log entry
+      summary: Get a log entry
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: The entry, with how often it came again
+          description: The entry, with its duplicate count
           content:
             application/json:
               schema:
@@ -435,20 +436,20 @@ paths:
     get:
       tags: [administration]
       operationId: countLogs
-      summary: How many log entries there are
-      description: Of the same filters as `GET /logs`, exactly. Terms that many entries hold take time; where it is over, the answer is 504.
+      summary: Count log entries
+      description: An exact count, with the same filters as `GET /logs`. Terms that match many entries are slow to count; a timeout returns 504.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: name, in: query, description: Exactly this name, schema: {type: string}, example: event}
-        - {name: q, in: query, description: "Terms between blanks: each stands in name or text, also within a word; case and accents make no difference", schema: {type: string}, example: kind data}
-        - {name: since, in: query, description: Not older than this, schema: {type: string, format: date-time}, example: "2026-01-01T00:00:00Z"}
-        - {name: until, in: query, description: Older than this, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
-        - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
+        - {name: name, in: query, description: The exact name, schema: {type: string}, example: event}
+        - {name: q, in: query, description: "Space-separated terms that all occur in the name or text, also within words, ignoring case and accents", schema: {type: string}, example: kind data}
+        - {name: since, in: query, description: At or after this time, schema: {type: string, format: date-time}, example: "2026-01-01T00:00:00Z"}
+        - {name: until, in: query, description: Before this time, schema: {type: string, format: date-time}, example: "2100-01-01T00:00:00Z"}
+        - {name: trace, in: query, description: The trace id (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
         - $ref: "#/components/parameters/Field"
       responses:
         "200":
-          description: The number
+          description: The count
           content:
             application/json:
               schema:
@@ -472,21 +473,21 @@ paths:
     get:
       tags: [administration]
       operationId: tailLogs
-      summary: New log entries as they are stored
+      summary: Stream new log entries as they are stored
       description: |
-        Server-sent events, one entry as JSON in each `data:`. A reader that is too slow gets `{"dropped": n}` in place of what it missed.
-        A broker follows all replicas of the logger. Where one has left or joined, or can't be followed, `{"dropped": null, "because": "…"}` says
-        that some entries may stand in `GET /logs` only.
+        Server-sent events, with one JSON entry in each `data:`. A slow reader gets `{"dropped": n}` instead of the entries it missed.
+        A broker follows all replicas of the logger. If one leaves, joins or cannot be followed, `{"dropped": null, "because": "…"}` reports
+        that some entries may be available only from `GET /logs`.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: name, in: query, description: Exactly this name, schema: {type: string}, example: event}
-        - {name: q, in: query, description: As of `GET /logs`, schema: {type: string}, example: kind}
-        - {name: trace, in: query, description: Of this trace (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
+        - {name: name, in: query, description: The exact name, schema: {type: string}, example: event}
+        - {name: q, in: query, description: As in `GET /logs`, schema: {type: string}, example: kind}
+        - {name: trace, in: query, description: The trace id (the second part of traceparent), schema: {type: string, pattern: "^[0-9a-f]{32}$"}, example: 4bf92f3577b34da6a3ce929d0e0e4736}
         - $ref: "#/components/parameters/Severity"
         - $ref: "#/components/parameters/Field"
       responses:
         "200":
-          description: Events until one side closes
+          description: Events until either side closes the connection
           content:
             text/event-stream:
               schema: {type: string}
@@ -498,8 +499,8 @@ paths:
     get:
       tags: [administration]
       operationId: listMails
-      summary: Mails, newest first, without their content
-      description: Those that were caught; where mails go by SMTP, those that a server took, was asked to take or is being asked to take, with their `state` and its words.
+      summary: List mails without their content, newest first
+      description: Lists the caught mails. With SMTP delivery, lists the mails that were sent, attempted or are being sent, with their `state` and the server's reply.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/Limit"
@@ -529,11 +530,11 @@ paths:
     get:
       tags: [administration]
       operationId: getMail
-      summary: One mail with its HTML part, plain part and source
-      description: Where mails go by SMTP no copy is kept, and it is what GET /mails tells of it and how it came.
+      summary: Get a mail with its HTML part, plain-text part and source
+      description: With SMTP delivery no copy is kept, so the response has only the fields of `GET /mails` and how the mail arrived.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: brief, in: query, description: Without its parts and source, schema: {type: boolean}, example: "true"}
+        - {name: brief, in: query, description: Omit the parts and the source, schema: {type: boolean}, example: "true"}
       responses:
         "200":
           description: The mail
@@ -555,7 +556,7 @@ paths:
     delete:
       tags: [administration]
       operationId: deleteMail
-      summary: Deletes a mail
+      summary: Delete a mail
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200": {$ref: "#/components/responses/Administered"}
@@ -571,7 +572,7 @@ paths:
     post:
       tags: [administration]
       operationId: releaseMail
-      summary: Sends a caught mail to a real SMTP server
+      summary: Send a caught mail to a real SMTP server
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: false
@@ -580,7 +581,7 @@ paths:
             schema:
               type: object
               properties:
-                to: {type: string, description: Instead of the mail's own recipient}
+                to: {type: string, description: Overrides the mail's recipient}
             example: {to: you@example.com}
       responses:
         "200": {$ref: "#/components/responses/Administered"}
@@ -595,12 +596,12 @@ paths:
     get:
       tags: [contract]
       operationId: me
-      summary: Who is logged in
-      description: The user as of now. A token whose user has been disabled or deleted is worth nothing. Open to any origin, for it wants a token.
+      summary: Get the logged-in user
+      description: Returns the user's current record. The token of a disabled or deleted user is rejected. Open to any origin, because it requires a token.
       security: [{loginToken: []}]
       responses:
         "200":
-          description: The user whose token it is
+          description: The token's user
           content:
             application/json:
               schema:
@@ -621,7 +622,7 @@ paths:
     get:
       tags: [administration]
       operationId: listUsers
-      summary: Users by last name
+      summary: List users by last name
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
@@ -643,7 +644,7 @@ paths:
     post:
       tags: [administration]
       operationId: createUser
-      summary: Adds a user
+      summary: Create a user
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -671,8 +672,8 @@ paths:
     post:
       tags: [administration]
       operationId: resetPassword
-      summary: Gives a user a new password
-      description: Tokens of earlier logins stay valid until they expire; a user who is disabled has none that is.
+      summary: Set a user's password
+      description: Earlier tokens stay valid until they expire. A disabled user's tokens are rejected.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -705,7 +706,7 @@ paths:
     get:
       tags: [administration]
       operationId: getUser
-      summary: One user
+      summary: Get a user
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
@@ -721,8 +722,8 @@ paths:
     put:
       tags: [administration]
       operationId: updateUser
-      summary: Changes a user
-      description: What is left out stays as it is. A user as it was read may be sent back whole. The password has a call of its own.
+      summary: Update a user
+      description: Omitted fields are unchanged. A user object can be sent back whole, as it was read. The password has its own route.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -732,7 +733,7 @@ paths:
             example: {last_name: User, active: 1}
       responses:
         "200":
-          description: The user as it is now
+          description: The updated user
           content:
             application/json:
               schema: {$ref: "#/components/schemas/UserEnvelope"}
@@ -746,11 +747,11 @@ paths:
     delete:
       tags: [administration]
       operationId: deleteUser
-      summary: Removes a user
+      summary: Delete a user
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: The user as it was
+          description: The deleted user
           content:
             application/json:
               schema: {$ref: "#/components/schemas/UserEnvelope"}
@@ -764,7 +765,7 @@ paths:
     get:
       tags: [administration]
       operationId: listDeadLetters
-      summary: What the queue gave up on, newest first
+      summary: List dead letters, newest first
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/LettersOf"
@@ -781,7 +782,7 @@ paths:
                 required: [error, message, data]
                 properties:
                   error: {const: false}
-                  message: {type: string, description: "`ok`; or what may be missing, because RabbitMQ or the spool can't be asked"}
+                  message: {type: string, description: "`ok`, or what may be missing because RabbitMQ or the spool is unavailable"}
                   data: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/DeadLetter"}}
                   next: {$ref: "#/components/schemas/NextCursor"}
                 additionalProperties: false
@@ -793,8 +794,8 @@ paths:
     delete:
       tags: [administration]
       operationId: discardAllDeadLetters
-      summary: Discards all failed messages permanently
-      description: As for `POST /dlq/replay`.
+      summary: Discard all dead letters permanently
+      description: Works in batches, like `POST /dlq/replay`.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/All"
@@ -838,10 +839,10 @@ paths:
     post:
       tags: [administration]
       operationId: replayAllDeadLetters
-      summary: Puts all failed messages back into their queues
+      summary: Replay all dead letters to their queues
       description: |
-        As many as there is time for within `X-Flexi-Timeout-Ms`. Where the answer says `more`, call again with its `before`, so that what is replayed and
-        dies again is left alone. What can't be replayed, because its body is larger than allowed, stays.
+        Replays as many as possible within `X-Flexi-Timeout-Ms`. If the response has `more: true`, call again with its `before`, which skips replayed messages
+        that failed again. A dead letter whose body exceeds the size limit cannot be replayed, and is kept.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/All"
@@ -858,15 +859,15 @@ paths:
   /dlq/{id}:
     parameters:
       - $ref: "#/components/parameters/Id"
-      - {name: action, in: query, description: "The letter's action, where letters of several have this id", schema: {type: string}, example: log}
+      - {name: action, in: query, description: "Required if dead letters of several actions have this id", schema: {type: string}, example: log}
     get:
       tags: [administration]
       operationId: getDeadLetter
-      summary: One failed message
+      summary: Get a dead letter
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: The message, why it failed and how often it was tried
+          description: The message, why it failed and the number of attempts
           content:
             application/json:
               schema:
@@ -886,7 +887,7 @@ paths:
     delete:
       tags: [administration]
       operationId: discardDeadLetter
-      summary: Discards a failed message permanently
+      summary: Discard a dead letter permanently
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200": {$ref: "#/components/responses/Administered"}
@@ -900,16 +901,16 @@ paths:
   /dlq/{id}/replay:
     parameters:
       - $ref: "#/components/parameters/Id"
-      - {name: action, in: query, description: "The letter's action, where letters of several have this id", schema: {type: string}, example: log}
+      - {name: action, in: query, description: "Required if dead letters of several actions have this id", schema: {type: string}, example: log}
     post:
       tags: [administration]
       operationId: replayDeadLetter
-      summary: Puts a failed message back into the queue
+      summary: Replay a dead letter to its queue
       description: |
-        As it is, or with the payload that the body gives. That one must be such as the broker would accept it; what is wrong with it is a 400 that names the field,
-        and the letter stays. The id stays, too, and stands for the new payload from then on: sent again with its key the new payload is the same message
-        (`X-Flexi-Duplicate`), the old one is 409, for it was never stored. In the ledger the message moves from dead-lettered to in flight.
-        Of a request that came by RabbitMQ's `flexi.requests` the payload is the whole request, as `GET /dlq/{id}` shows it, without an `id`.
+        Replays the original payload, or the one in the body. A new payload is validated like a request: if it is invalid, the response is a 400 that names the field,
+        and the dead letter is kept. The id is unchanged and then belongs to the new payload: resending the new payload with its key is a duplicate
+        (`X-Flexi-Duplicate`), and resending the old one returns 409, because it was never stored. In the ledger, the message moves from dead-lettered to in flight.
+        For a request that arrived through RabbitMQ's `flexi.requests`, the payload is the whole request, as `GET /dlq/{id}` shows it, without an `id`.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: false
@@ -918,7 +919,7 @@ paths:
             schema:
               type: object
               properties:
-                payload: {type: [object, array], description: Takes the place of the letter's}
+                payload: {type: [object, array], description: Replaces the dead letter's payload}
               additionalProperties: false
             example: {payload: {name: order, data: "17"}}
       responses:
@@ -936,11 +937,11 @@ paths:
     get:
       tags: [administration]
       operationId: listAlerts
-      summary: The last alerts
-      description: What has gone wrong since the start, and what of it is over, oldest first; at most 500.
+      summary: List recent alerts
+      description: Problems raised and resolved since the process started, oldest first; at most 500.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: after, in: query, description: "Only those behind this number", schema: {type: integer, minimum: 0}, example: 0}
+        - {name: after, in: query, description: "Only alerts after this number", schema: {type: integer, minimum: 0}, example: 0}
       responses:
         "200":
           description: The alerts
@@ -960,7 +961,7 @@ paths:
                       properties:
                         number: {type: integer}
                         host: {type: string}
-                        cause: {type: string, description: The same for the begin and the end of one}
+                        cause: {type: string, description: The same in the alerts that raise and resolve a problem}
                         text: {type: string}
                         over: {type: boolean}
                         since: {type: string, format: date-time}
@@ -975,11 +976,11 @@ paths:
     post:
       tags: [administration]
       operationId: tryAlerts
-      summary: Send an alert to everybody who is told
+      summary: Send a test alert to every recipient
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: Who took it
+          description: The result for each recipient
           content:
             application/json:
               schema:
@@ -1006,14 +1007,14 @@ paths:
     post:
       tags: [administration]
       operationId: reload
-      summary: Take the actions of changed settings
+      summary: Reload the actions from the settings
       description: |
-        Reads the settings once more, from where they came at the start: file, variables and flags. New, changed and removed actions, with their sources and
-        destinations, hold from the next message on; what is under way ends by the old ones. A mistake in the settings changes nothing. All else that has changed needs a restart.
+        Rereads the settings from the same file, variables and flags as at start-up. Added, changed and removed actions, with their sources and destinations, apply
+        from the next message; messages in flight finish with the old settings. Invalid settings change nothing. All other changes require a restart.
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: What has changed
+          description: The changes
           content:
             application/json:
               schema:
@@ -1029,7 +1030,7 @@ paths:
                       added: {type: array, items: {type: string}, description: Actions}
                       changed: {type: array, items: {type: string}, description: Actions}
                       removed: {type: array, items: {type: string}, description: Actions}
-                      needs_restart: {type: array, items: {type: string}, description: Settings that hold from the next start on}
+                      needs_restart: {type: array, items: {type: string}, description: Settings that take effect after a restart}
                       notes: {type: array, minItems: 1, items: {type: string}, description: "Parked backlogs, backlogs that follow a changed address, and waiting sources"}
                     additionalProperties: false
                 additionalProperties: false
@@ -1270,7 +1271,7 @@ paths:
         - {name: since, in: query, description: "Accepted at or after this time: RFC 3339, a date, `2h` (ago), `today` or `yesterday`", schema: {type: string}}
         - {name: until, in: query, description: "Accepted before this time", schema: {type: string}}
         - {name: state, in: query, description: In this state at any destination, schema: {$ref: "#/components/schemas/MessageState"}}
-        - {name: after, in: query, description: "`tail` of an earlier answer: returns the messages accepted since, oldest first", schema: {type: string}}
+        - {name: after, in: query, description: "`tail` of an earlier response: returns the messages accepted since, oldest first", schema: {type: string}}
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
       responses:
@@ -1363,7 +1364,7 @@ paths:
     post:
       tags: [administration]
       operationId: resumeFlow
-      summary: "Resume what was paused"
+      summary: "Resume a paused source, destination or action"
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -1390,7 +1391,7 @@ paths:
     post:
       tags: [administration]
       operationId: retryFlow
-      summary: "Retry a destination's waiting messages now, also within a `Retry-After`"
+      summary: "Retry a destination's waiting messages now, even during a `Retry-After`"
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -1419,8 +1420,8 @@ paths:
       operationId: replayMessages
       summary: Count retained messages, or send them again to one destination of their action
       description: |
-        Without `confirm` it only counts. While the answer has a `next`, call again with it as `cursor`. To replay exactly what was counted,
-        begin with the count's `start` as `cursor`. Messages that are still waiting for this destination are left out.
+        Without `confirm` it only counts. While the response has a `next`, call again with it as `cursor`. To replay exactly what was counted,
+        begin with the count's `start` as `cursor`. Messages that are still waiting for this destination are skipped.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -1481,11 +1482,11 @@ paths:
     post:
       tags: [administration]
       operationId: raceTransports
-      summary: Races the transports with real log entries
+      summary: Benchmark the transports with real log entries
       description: |
-        Sends the same log entry by each of the `ways` at the same time, through the broker and its limits, and tells how they do: server-sent events, each one JSON
-        object in `data:` (`LabEvent`). The first is `started`; `progress` comes four times a second; `done` is the last. Closing the
-        connection ends the race. One at a time. `docs/guides/lab.md` says how to read the figures.
+        Sends the same log entry over each transport in `ways` concurrently, through the broker and its limits. Results are server-sent events, each with one JSON
+        object in `data:` (`LabEvent`): `started`, then `progress` four times a second, then `done`. Closing the
+        connection ends the run. Only one run can be active. `docs/guides/lab.md` explains the figures.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: false
@@ -1504,14 +1505,14 @@ paths:
                     data: {type: string}
                   additionalProperties: false
                 ack: {enum: [accepted, stored], default: stored}
-                rate: {type: integer, minimum: 0, default: 200, description: "Requests a second of each way on a fixed schedule, at most `lab.max_rate`; a request's time counts from when it was due. 0: as fast as answers come"}
+                rate: {type: integer, minimum: 0, default: 200, description: "Requests per second per transport, on a fixed schedule; at most `lab.max_rate`. Latency counts from when a request was due. 0: as fast as responses arrive"}
                 seconds: {type: integer, minimum: 1, default: 5, description: At most `lab.max_seconds`}
-                in_flight: {type: integer, minimum: 1, default: 32, description: "Requests at a time of each way, at most `lab.max_in_flight`"}
+                in_flight: {type: integer, minimum: 1, default: 32, description: "Concurrent requests per transport; at most `lab.max_in_flight`"}
               additionalProperties: false
             example: {ways: [http, grpc, rpc, amqp], payload: {name: lab, data: hello}, ack: stored, rate: 20, seconds: 1, in_flight: 4}
       responses:
         "200":
-          description: Events until the race has ended
+          description: Events until the run ends
           content:
             text/event-stream:
               schema: {type: string}
@@ -1528,17 +1529,18 @@ paths:
     get:
       tags: [administration]
       operationId: getReceipt
-      summary: Where a message is
+      summary: Get the state of a message
       description: |
-        Asked of the store, the mailbox and the queue that have the message; the broker remembers nothing itself. The furthest holds: stored, then queued,
-        spooled, dead-lettered, expired, discarded. An idempotency key is found as its sender knows it: the asker's own first. An id that nobody has
-        heard of, or has forgotten, is `unknown`; where somebody could not be asked and nobody has it, the answer is 503.
+        The broker queries the store, the mailbox and the queue on each request; with RabbitMQ, it also tracks the messages that it published.
+        If the states differ, the order of precedence is stored, queued, spooled, dead-lettered, expired, discarded. Pass an idempotency key as it was sent;
+        the caller's own keys are searched first. An id that no component knows, or still remembers, is `unknown`.
+        If a component is unreachable and no other has the message, the response is 503.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
-        - {name: action, in: query, description: "Of this action only, where one key was used for several", schema: {type: string}, example: log}
+        - {name: action, in: query, description: "Selects the action, if one key was used for several", schema: {type: string}, example: log}
       responses:
         "200":
-          description: Where it is
+          description: The receipt
           content:
             application/json:
               schema:
@@ -1558,15 +1560,15 @@ paths:
     get:
       tags: [administration]
       operationId: getLedger
-      summary: What became of everything that was accepted
+      summary: Account for all accepted messages
       description: |
-        accepted = stored + dead_lettered + discarded + expired + in_flight, counted by those who see it happen, each for itself, in the transaction of what
-        they count; so it holds across restarts. unaccounted is what is missing: above 0 something was lost; below 0 it was counted twice, which for a moment
-        messages on their way are.
+        accepted = stored + dead_lettered + discarded + expired + in_flight. Each component counts its own events in the transaction that causes
+        them, so the equation holds across restarts. `unaccounted` is the difference: above 0, messages were lost; below 0, they were counted twice,
+        which happens briefly while they are moving.
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: As of now
+          description: The current counts
           content:
             application/json:
               schema:
@@ -1586,14 +1588,14 @@ paths:
     get:
       tags: [administration]
       operationId: getSystem
-      summary: Health, rates, queue and addresses of everything that this process knows
+      summary: Get the health, rates, queue and addresses known to this process
       description: |
-        Rates are those of the last ten seconds and the last minute. Quantiles are of the last minute and estimated: interpolated within the
-        buckets of histograms, null where nothing was called. A part that can't be told just now is `{"error": …}` in its place.
+        Rates cover the last ten seconds and the last minute. Quantiles cover the last minute, are interpolated within histogram
+        buckets, and are null if there were no calls. A part that is currently unavailable is replaced by `{"error": …}`.
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
-          description: As of now
+          description: The current status
           content:
             application/json:
               schema:
@@ -1612,10 +1614,10 @@ paths:
     get:
       tags: [process]
       operationId: ping
-      summary: Whether somebody is there
+      summary: Check that the server responds
       responses:
         "200":
-          description: Somebody is
+          description: The server is running
           content:
             text/plain:
               schema: {type: string}
@@ -1623,14 +1625,14 @@ paths:
     get:
       tags: [process]
       operationId: healthz
-      summary: Liveness; never asks a dependency
+      summary: Check liveness, without querying dependencies
       responses:
-        "200": {description: The process lives}
+        "200": {description: The process is alive}
   /readyz:
     get:
       tags: [process]
       operationId: readyz
-      summary: Readiness, part by part
+      summary: Check the readiness of each component
       responses:
         "200":
           description: Ready
@@ -1638,7 +1640,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Readiness"}
         "503":
-          description: Not ready; the parts say why
+          description: Not ready; `parts` gives the reasons
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Readiness"}
@@ -1646,7 +1648,7 @@ paths:
     get:
       tags: [process]
       operationId: metrics
-      summary: Metrics in the Prometheus text format
+      summary: Get metrics in the Prometheus text format
       security: [{}, {adminToken: []}, {loginToken: []}]
       responses:
         "200":
@@ -1660,7 +1662,7 @@ paths:
     get:
       tags: [process]
       operationId: description
-      summary: This description
+      summary: Get this document
       responses:
         "200":
           description: OpenAPI 3.1
@@ -1673,18 +1675,18 @@ components:
     adminToken:
       type: http
       scheme: bearer
-      description: The administrator's token; wanted where the process does not listen on loopback only
+      description: The administrator's token. Required from remote callers, and from all callers if `admin_token_always` is set
     loginToken:
       type: http
       scheme: bearer
       bearerFormat: JWT
-      description: What a login gave in X-Flexi-Token; for administration it must be an administrator's
+      description: The token that a login returned in X-Flexi-Token. Administration requires an administrator's login
 
   parameters:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: Names this message. 1 to 200 printable ASCII characters without space, quote or backslash.
+      description: Identifies this message. 1 to 200 printable ASCII characters, without spaces, quotes or backslashes.
       schema: {type: string, minLength: 1, maxLength: 200}
     Via:
       name: X-Flexi-Via
@@ -1694,12 +1696,12 @@ components:
     Ack:
       name: X-Flexi-Ack
       in: header
-      description: What the answer means
+      description: Whether to respond once the message is accepted or stored
       schema: {$ref: "#/components/schemas/Ack"}
     DeliverAt:
       name: X-Flexi-Deliver-At
       in: header
-      description: "The message waits in the queue until then, at most a year. It is answered once it is accepted; log-ins can't be delayed"
+      description: "Holds the message in the queue until this time, at most a year ahead. The response is sent once it is accepted. Logins cannot be delayed"
       schema: {type: string, format: date-time}
       example: "2026-12-24T18:00:00+01:00"
     TimeoutMs:
@@ -1715,60 +1717,60 @@ components:
     MessageKey:
       name: X-Flexi-Key
       in: header
-      description: What messages of one key keep their order by; left out where there is none
+      description: "Optional ordering key: messages with the same key keep their order"
       schema: {type: string}
     MessageId:
       name: X-Flexi-Id
       in: header
-      description: The message's id as another process of ours has given it; whoever else wants to name a message gives an Idempotency-Key
+      description: The message id assigned by another FlexiConnect process. Other callers use Idempotency-Key
       schema: {type: string, minLength: 1, maxLength: 200}
     AcceptedAt:
       name: X-Flexi-Accepted-At
       in: header
       description: >-
-        When the broker accepted the message, RFC 3339; between our own processes. Where the broker is served beside the services it counts
-        from the process itself and with the administrator's token only; a time to come is taken for now.
+        When the broker accepted the message (RFC 3339), sent between FlexiConnect processes. A process that includes the broker trusts it only
+        from itself and from callers with the administrator's token. Future timestamps are clamped to the current time.
       schema: {type: string, format: date-time}
     Hops:
       name: X-Flexi-Hops
       in: header
-      description: "Where the message has been, each with microseconds since 1970: `broker@1795000000000000 listener@…`; as X-Flexi-Accepted-At"
+      description: "The message's hops, each with microseconds since 1970: `broker@1795000000000000 listener@…`. Trusted like X-Flexi-Accepted-At"
       schema: {type: string, maxLength: 1024}
     Client:
       name: X-Flexi-Client
       in: header
-      description: The address of who logs in, between our own processes; as X-Flexi-Accepted-At
+      description: The client address of a login, sent between FlexiConnect processes. Trusted like X-Flexi-Accepted-At
       schema: {type: string, maxLength: 64}
-    All: {name: all, in: query, required: true, description: Says that all are meant, schema: {const: true}, example: true}
-    LettersOf: {name: action, in: query, description: Letters of this action only, schema: {type: string}, example: log}
-    DeadReason: {name: reason, in: query, description: "Only the letters of one group: its `reason` in `GET /dlq/groups`", schema: {type: string}}
+    All: {name: all, in: query, required: true, description: Confirms a bulk operation, schema: {const: true}, example: true}
+    LettersOf: {name: action, in: query, description: Only the dead letters of this action, schema: {type: string}, example: log}
+    DeadReason: {name: reason, in: query, description: "Only the dead letters of one group: its `reason` in `GET /dlq/groups`", schema: {type: string}}
     DeadBefore:
       name: before
       in: query
-      description: Letters that were dead at this time already; now, where it is not given
+      description: Only messages dead-lettered by this time; defaults to now
       schema: {type: string, format: date-time}
       example: "2026-11-24T09:30:00Z"
     Limit:
       name: limit
       in: query
-      description: Entries of one page, at most; long entries end a page sooner (about 2 MiB of JSON)
+      description: Maximum entries per page. A page also ends at about 2 MiB of JSON
       schema: {type: integer, minimum: 1, maximum: 500, default: 50}
       example: 10
     Cursor:
       name: cursor
       in: query
-      description: "`next` of the page before"
+      description: "`next` from the previous page"
       schema: {type: string}
     Severity:
       name: severity
       in: query
-      description: Exactly this severity, or one of several with commas between
+      description: An exact severity, or a comma-separated list
       schema: {type: string, maxLength: 1024}
       example: error,fatal
     Field:
       name: field
       in: query
-      description: Entries whose field NAME has exactly this VALUE. Several, with commas between, must all hold
+      description: NAME=VALUE matches entries whose field has exactly this value. Comma-separated pairs must all match
       schema: {type: string, maxLength: 1024}
       example: user=ada,status=500
     Id:
@@ -1779,39 +1781,39 @@ components:
 
   headers:
     Id:
-      description: The message's id, the caller's key or one of ours; also where the request was refused
+      description: The message id, which is the caller's key or a generated id. Also set on refused requests
       schema: {type: string}
     Way:
-      description: "How it went: `inproc`, `http`, `amqp;queue=embedded`, `amqp;queue=postgresql`; after a fallback `inproc;fallback-from=amqp`. Of an error the last way that was tried"
+      description: "The transport used: `inproc`, `http`, `amqp;queue=embedded`, `amqp;queue=postgresql`, or after a fallback `inproc;fallback-from=amqp`. On an error, the last one tried"
       schema: {type: string}
     Duplicate:
-      description: "`true` where the destination had this message already; else left out"
+      description: "`true` if the destination already had this message; otherwise omitted"
       schema: {const: "true"}
     Ignored:
-      description: "Fields of the body that nobody reads, as in `log.level, priority`; else left out"
+      description: "Body fields that were ignored, such as `log.level, priority`; omitted if none"
       schema: {type: string}
     Remarks:
-      description: "What may be a mistake though the mail was sent: `no value for price; no variable for pirce`, of its template and its data; else left out"
+      description: "Warnings about the template and data of a mail that was sent, such as `no value for price; no variable for pirce`; omitted if none"
       schema: {type: string}
     Token:
-      description: "Proves later who logged in: `Authorization: Bearer <this>`. A JWT with `iss`, `sub` (the user's id), `email`, `iat` and `exp`; left out where the server has no key for tokens"
+      description: "The login token, for `Authorization: Bearer <token>`. A JWT with `iss`, `sub` (the user's id), `email`, `iat` and `exp`; omitted if the server has no signing key"
       schema: {type: string, pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+$"}
     Error:
       description: The kind of error, chosen by what the caller can do
       schema: {$ref: "#/components/schemas/ErrorKind"}
     Sent:
-      description: "`maybe` where the message may have been stored though this is an error; else left out, and it certainly was not"
+      description: "`maybe` if the message may have been stored despite the error; omitted if it definitely was not"
       schema: {const: maybe}
     Declined:
-      description: Nothing was begun by this very call; with X-Flexi-Sent an earlier one under the same id may still be under way
+      description: This call started no work. If X-Flexi-Sent is also set, an earlier call with the same id may still be in progress
       schema: {const: "true"}
     RetryAfter:
-      description: Seconds to wait before trying again
+      description: Seconds to wait before retrying
       schema: {type: integer, minimum: 0}
 
   responses:
     Done:
-      description: Done, or durably queued
+      description: Completed or durably queued
       headers:
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
         X-Flexi-Way: {$ref: "#/components/headers/Way"}
@@ -1826,7 +1828,7 @@ components:
               - $ref: "#/components/schemas/RefusedEnvelope"
           example: {error: false, message: logged}
     BacklogMoved:
-      description: All of the backlog, or as much as the request's time allowed
+      description: The whole backlog was processed, or as much as the timeout allowed
       content:
         application/json:
           schema:
@@ -1840,11 +1842,11 @@ components:
                 required: [messages, more]
                 properties:
                   messages: {type: integer, minimum: 0}
-                  more: {type: boolean, description: "Some are left: repeat the request"}
+                  more: {type: boolean, description: "Messages remain: repeat the request"}
                 additionalProperties: false
             additionalProperties: false
     Swept:
-      description: How many letters it was, and whether there are more
+      description: The number of dead letters processed, and whether more remain
       content:
         application/json:
           schema:
@@ -1858,8 +1860,8 @@ components:
                 required: [letters, more, before]
                 properties:
                   letters: {type: integer, minimum: 0}
-                  more: {type: boolean, description: Its time was over first}
-                  before: {type: string, format: date-time, description: For the next call}
+                  more: {type: boolean, description: The call ran out of time before it finished}
+                  before: {type: string, format: date-time, description: Pass this to the next call}
                 additionalProperties: false
             additionalProperties: false
           example: {error: false, message: replayed, data: {letters: 12, more: false, before: "2026-11-24T09:30:00.123456Z"}}
@@ -1885,7 +1887,7 @@ components:
               - $ref: "#/components/schemas/RefusedEnvelope"
           example: {error: false, message: deleted}
     InvalidArgument:
-      description: The request is wrong; the message names the field and what would be right
+      description: The request is invalid; `message` names the field and what is expected
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1895,7 +1897,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: unknown action}
     Unauthenticated:
-      description: The credentials don't match, or the administrator's token is missing
+      description: The credentials are invalid, or a required token is missing
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1905,7 +1907,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: invalid credentials}
     PermissionDenied:
-      description: Not from here, or not this way
+      description: The origin, host, user, transport or operation is not allowed
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1915,7 +1917,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: this origin may not read or administer}
     NotFound:
-      description: There is no such thing
+      description: The path or resource does not exist
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1925,7 +1927,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: no such path}
     Conflict:
-      description: The id belongs to a message with another payload
+      description: The request conflicts with the current state, such as an id already used for another payload
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1935,7 +1937,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: this id belongs to another message}
     ContentTooLarge:
-      description: The body is over 1 MiB
+      description: The body exceeds the size limit (1 MiB by default)
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1945,7 +1947,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: the body is over 1048576 bytes}
     UnsupportedMediaType:
-      description: The content type is neither JSON nor missing
+      description: The content type is set and is not JSON
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1955,7 +1957,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: the content type must be application/json}
     Unimplemented:
-      description: There is no such action here
+      description: This process does not support the action
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1976,7 +1978,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: internal error}
     Overloaded:
-      description: A limit is reached; come back after Retry-After seconds
+      description: A limit was reached; retry after Retry-After seconds
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -1989,7 +1991,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: too many requests at once}
     Unavailable:
-      description: Something behind this call is down, or its disk is full; it was not stored unless X-Flexi-Sent says maybe
+      description: A dependency is down or its disk is full. The message was not stored, unless X-Flexi-Sent is `maybe`
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -2002,7 +2004,7 @@ components:
           schema: {$ref: "#/components/schemas/ErrorEnvelope"}
           example: {error: true, message: the log store is full}
     DeadlineExceeded:
-      description: It took longer than allowed; it may have been done
+      description: The request timed out, but may have been carried out
       headers:
         X-Flexi-Error: {$ref: "#/components/headers/Error"}
         X-Flexi-Id: {$ref: "#/components/headers/Id"}
@@ -2042,7 +2044,7 @@ components:
       additionalProperties: false
     RefusedEnvelope:
       type: object
-      description: Of a mail that the SMTP server took for some recipients and not for others
+      description: The response for a mail that the SMTP server accepted for only some recipients
       required: [error, message, data]
       properties:
         error: {const: false}
@@ -2056,14 +2058,14 @@ components:
       additionalProperties: false
     RefusedRecipients:
       type: array
-      description: Who did not get a mail that others got; left out where there is none
+      description: The refused recipients of a partly delivered mail; omitted if none
       items:
         type: object
         required: [address, answer, waiting]
         properties:
           address: {type: string}
-          answer: {type: string, description: The SMTP server's words, example: 550 5.1.1 no such user here}
-          waiting: {type: boolean, description: "Refused for now (4xx): the mail service keeps the mail and tries it again for him alone, for 4 days (smtp.deferred_for)"}
+          answer: {type: string, description: The SMTP server's reply, example: 550 5.1.1 no such user here}
+          waiting: {type: boolean, description: "Deferred (4xx): the mail service keeps the mail and retries this recipient alone for 4 days (smtp.deferred_for)"}
         additionalProperties: false
     ErrorEnvelope:
       type: object
@@ -2075,7 +2077,7 @@ components:
     NextCursor:
       type: string
       minLength: 1
-      description: The cursor of the next page; left out on the last
+      description: The cursor of the next page; omitted on the last page
     ErrorKind:
       enum: [invalid_argument, unauthenticated, permission_denied, not_found, conflict, overloaded, unavailable, deadline_exceeded, cancelled, unimplemented, internal]
     Via:
@@ -2105,28 +2107,28 @@ components:
       properties:
         name: {type: string}
         data: {type: string}
-        severity: {type: string, maxLength: 1024, description: "In your words; missing or empty: none", examples: [error]}
-        fields: {description: "An object, by whose members readers can filter", examples: [{user: ada}]}
+        severity: {type: string, maxLength: 1024, description: "Free text; missing or empty means none", examples: [error]}
+        fields: {description: "An object whose members can be used in filters", examples: [{user: ada}]}
     Mail:
       type: object
       required: [to, subject]
       description: >-
-        to, cc and bcc name 100 addresses at most together. Addresses may be internationalised: a domain is sent in its ASCII form, letters beyond
-        ASCII before the @ want a server with SMTPUTF8.
+        to, cc and bcc take at most 100 addresses in total. Addresses may be internationalised: the domain is sent in its ASCII form, and non-ASCII
+        characters before the @ require a server with SMTPUTF8.
       properties:
-        from: {type: string, description: The configured sender where missing or empty}
+        from: {type: string, description: Defaults to the configured sender if missing or empty}
         to: {$ref: "#/components/schemas/Addresses"}
         subject: {type: string}
         message: {type: string, description: Required unless a template is named}
         cc: {$ref: "#/components/schemas/Addresses"}
-        bcc: {allOf: [{$ref: "#/components/schemas/Addresses"}], description: The message does not name them}
+        bcc: {allOf: [{$ref: "#/components/schemas/Addresses"}], description: Recipients that are not listed in the message}
         reply_to: {type: string, description: One address}
-        template: {type: string, pattern: "^[A-Za-z0-9_-]{1,64}$", description: "One of the mail service's own (mail.templates_dir); missing: the default"}
+        template: {type: string, pattern: "^[A-Za-z0-9_-]{1,64}$", description: "A template of the mail service (mail.templates_dir); if missing, the default template"}
         data:
           type: object
           description: >-
-            Values for the template, by names of letters, digits and _: texts, numbers, true (shows a section), objects (a section of their own) and
-            arrays (a section for each element; `item` where it is no object). At most 1,000 values, 4 objects deep.
+            Template values, with names made of letters, digits and _. A value is a string, a number, true (shows a section), an object (its own section) or
+            an array (one section per element; a non-object element is `item`). At most 1,000 values, nested 4 objects deep.
           additionalProperties: true
         attachments:
           type: array
@@ -2135,12 +2137,12 @@ components:
             type: object
             required: [name, content]
             properties:
-              name: {type: string, maxLength: 255, description: "A file's name, never a path"}
-              content_type: {type: string, maxLength: 255, description: application/octet-stream where missing; neither multipart/… nor message/…}
-              content: {type: string, contentEncoding: base64, description: "With or without line breaks and padding, also as a browser's data: URL"}
-              content_id: {type: string, description: "Of an inline image: the HTML shows it as <img src=\"cid:logo\"> where this is logo"}
+              name: {type: string, maxLength: 255, description: "A file name, never a path"}
+              content_type: {type: string, maxLength: 255, description: Defaults to application/octet-stream; must not be multipart/… or message/…}
+              content: {type: string, contentEncoding: base64, description: "Line breaks and padding are optional; a data: URL is also accepted"}
+              content_id: {type: string, description: "Marks an inline image: with the value logo, the HTML shows it as <img src=\"cid:logo\">"}
     Addresses:
-      description: Addresses with commas or semicolons between, or an array of them
+      description: Addresses separated by commas or semicolons, or an array of addresses
       anyOf: [{type: string}, {type: array, items: {type: string}}]
     LogRecord:
       type: object
@@ -2149,14 +2151,14 @@ components:
         id: {type: string}
         name: {type: string}
         data: {type: string}
-        severity: {type: string, description: Where its sender gave one}
-        fields: {type: object, description: "Where it has any. Nested objects are flattened, with dots in the names"}
+        severity: {type: string, description: Present if the sender set one}
+        fields: {type: object, description: "Omitted if none. Nested objects are flattened to dotted names"}
         created_at: {type: string, format: date-time, description: When the broker accepted the message}
         updated_at: {type: string, format: date-time}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: By which it came}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
-        duplicates: {type: integer, minimum: 0, description: "How often it came again; told of one entry, not in lists"}
+        duplicates: {type: integer, minimum: 0, description: "The number of duplicates received; not included in lists"}
       additionalProperties: false
     MailSummary:
       type: object
@@ -2167,12 +2169,12 @@ components:
         to: {type: array, items: {type: string}}
         subject: {type: string}
         created_at: {type: string, format: date-time}
-        state: {type: string, enum: [sending, sent, undecided, unsent], description: "Of a mail that goes by SMTP; undecided: its process died, the server may have it"}
-        updated_at: {type: string, format: date-time, description: When a mail that goes by SMTP came to its state}
-        attempts: {type: integer, minimum: 1, description: Of a mail that goes by SMTP}
-        answer: {type: string, description: "What the SMTP server said last, or why it could not be asked", example: "250 2.0.0 Ok: queued as 4BqT7x"}
+        state: {type: string, enum: [sending, sent, undecided, unsent], description: "SMTP delivery only. undecided: the sending process died, and the server may have the mail"}
+        updated_at: {type: string, format: date-time, description: SMTP delivery only. When the mail entered its state}
+        attempts: {type: integer, minimum: 1, description: SMTP delivery only}
+        answer: {type: string, description: "The SMTP server's last reply, or why it was unreachable", example: "250 2.0.0 Ok: queued as 4BqT7x"}
         refused: {$ref: "#/components/schemas/RefusedRecipients"}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: By which it came}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         duplicates: {type: integer, minimum: 0}
@@ -2185,40 +2187,40 @@ components:
         type: object
         required: [at, time]
         properties:
-          at: {type: string, description: "broker, broker>amqp (handed on by amqp), listener, logger, …"}
+          at: {type: string, description: "broker, broker>amqp (forwarded by AMQP), listener, logger, …"}
           time: {type: string, format: date-time}
         additionalProperties: false
     Receipt:
       type: object
       required: [id, state]
       properties:
-        id: {type: string, description: "As it is stored: a key of an authenticated caller's has its scope before it"}
+        id: {type: string, description: "The id as stored: an authenticated caller's key is prefixed with its scope"}
         state: {type: string, enum: [stored, filtered, queued, spooled, dead_lettered, expired, discarded, unknown]}
         action: {type: string}
         where: {type: string, description: "logger, mail, queue, listener (being handled), spool, …"}
         reason: {type: string, description: Why it is not stored}
-        attempts: {type: integer, minimum: 0, description: That failed}
+        attempts: {type: integer, minimum: 0, description: Failed attempts}
         accepted_at: {type: string, format: date-time}
-        at: {type: string, format: date-time, description: "When it came to this state; while it is queued, when its next attempt is due"}
-        duplicates: {type: integer, minimum: 0, description: "How often it came again; missing: not counted there"}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: By which it came}
+        at: {type: string, format: date-time, description: "When it entered this state or, if queued, when its next attempt is due"}
+        duplicates: {type: integer, minimum: 0, description: "The number of duplicates received; omitted if the component does not count them"}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         destinations:
           type: array
-          description: "Of an action with `to`: the message at each destination"
+          description: "For an action with `to`: the state at each destination"
           items:
             type: object
             required: [destination, state, attempts]
             properties:
-              destination: {type: string, description: Its address without login and options}
+              destination: {type: string, description: Its address without credentials and options}
               state: {type: string, enum: [stored, filtered, queued, spooled, dead_lettered, expired, discarded, unknown]}
               reason: {type: string, description: Why the last attempt failed}
-              attempts: {type: integer, minimum: 0, description: That failed}
+              attempts: {type: integer, minimum: 0, description: Failed attempts}
               at: {type: string, format: date-time}
             additionalProperties: false
         refused: {$ref: "#/components/schemas/RefusedRecipients"}
-        not_asked: {type: array, items: {type: string}, description: Who could not be asked}
+        not_asked: {type: array, items: {type: string}, description: Unreachable components}
       additionalProperties: false
     LedgerLine:
       type: object
@@ -2226,28 +2228,28 @@ components:
       properties:
         action: {type: string}
         way: {type: string}
-        accepted: {type: integer, description: Ids that a 202 was given for}
+        accepted: {type: integer, description: Ids acknowledged with a 202}
         stored: {type: integer}
-        dead_lettered: {type: integer, description: As of now}
-        discarded: {type: integer, description: "By an operator, or failed and the caller was told so"}
+        dead_lettered: {type: integer, description: Current dead letters}
+        discarded: {type: integer, description: "Discarded by an operator, or failed with an error returned to the caller"}
         expired: {type: integer, description: The caller's deadline passed first}
         in_flight: {type: integer, description: "Queued, spooled, or being handled"}
-        duplicates: {type: integer, description: "Beside the account: the same id again"}
-        redelivered: {type: integer, description: "Beside the account: attempts after the first"}
-        filtered: {type: integer, description: The part of `stored` that an action's `when` left out}
-        unaccounted: {type: integer, description: "accepted minus the five; above 0: lost"}
+        duplicates: {type: integer, description: "Repeated ids; not part of the equation"}
+        redelivered: {type: integer, description: "Attempts after the first; not part of the equation"}
+        filtered: {type: integer, description: The part of `stored` that an action's `when` filtered out}
+        unaccounted: {type: integer, description: "accepted minus the five other terms; above 0, messages were lost"}
     Ledger:
       allOf:
         - {$ref: "#/components/schemas/LedgerLine"}
         - type: object
           required: [adds_up, moving, lines, books, not_asked]
           properties:
-            adds_up: {type: boolean, description: "Every line is accounted for, and everybody was asked"}
-            moving: {type: boolean, description: Messages came or went while it was read}
-            lines: {type: array, items: {$ref: "#/components/schemas/LedgerLine"}, description: By action and way}
+            adds_up: {type: boolean, description: "Every line balances, and every component responded"}
+            moving: {type: boolean, description: The counts changed while they were being read}
+            lines: {type: array, items: {$ref: "#/components/schemas/LedgerLine"}, description: By action and transport}
             books:
               type: array
-              description: The numbers as each part counts them for itself
+              description: Each component's own counts
               items:
                 type: object
                 required: [book, lines]
@@ -2255,7 +2257,7 @@ components:
                   book: {type: string}
                   lines: {type: array, items: {$ref: "#/components/schemas/LedgerLine"}}
                 additionalProperties: false
-            not_asked: {type: array, items: {type: string}, description: Who could not be asked; the ledger is incomplete then}
+            not_asked: {type: array, items: {type: string}, description: "Unreachable components. If there are any, the ledger is incomplete"}
     MailInFull:
       type: object
       required: [id, from, to, subject, created_at, html, plain, source]
@@ -2265,7 +2267,7 @@ components:
         to: {type: array, items: {type: string}}
         subject: {type: string}
         created_at: {type: string, format: date-time}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: By which it came}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         duplicates: {type: integer, minimum: 0}
@@ -2274,14 +2276,14 @@ components:
         source: {type: string, description: The whole message as SMTP sends it}
         attachments:
           type: array
-          description: Inline images first; left out where there is none
+          description: Inline images first; omitted if none
           items:
             type: object
             required: [name, content_type, bytes, content]
             properties:
               name: {type: string}
               content_type: {type: string}
-              content_id: {type: string, description: "Of an inline image, <img src=\"cid:…\"> in `html`"}
+              content_id: {type: string, description: "For an inline image, referenced as <img src=\"cid:…\"> in `html`"}
               bytes: {type: integer, minimum: 0}
               content: {type: string, contentEncoding: base64}
             additionalProperties: false
@@ -2314,7 +2316,7 @@ components:
     NewPassword:
       type: string
       format: password
-      description: 8 characters (`authentication.min_password_length`) to 72 bytes; neither a common one nor the user's e-mail address or name. No rule of composition.
+      description: From 8 characters (`authentication.min_password_length`) to 72 bytes. Must not be a common password or the user's e-mail address or name. There are no composition rules.
       minLength: 8
     NewUser:
       type: object
@@ -2329,13 +2331,13 @@ components:
     UserChanges:
       type: object
       properties:
-        id: {type: integer, description: The path's counts}
+        id: {type: integer, description: The id in the path takes precedence}
         email: {type: string, maxLength: 254}
         first_name: {type: string, maxLength: 255}
         last_name: {type: string, maxLength: 255}
         active: {enum: [0, 1, true, false]}
-        created_at: {type: string, description: Not looked at}
-        updated_at: {type: string, description: Not looked at}
+        created_at: {type: string, description: Ignored}
+        updated_at: {type: string, description: Ignored}
       additionalProperties: false
     System:
       type: object
@@ -2354,7 +2356,7 @@ components:
             required: [via, endpoint]
             properties: {via: {type: string}, endpoint: {type: string}}
             additionalProperties: false
-        quantiles: {type: string, description: How the quantiles came about}
+        quantiles: {type: string, description: How the quantiles were computed}
         actions:
           type: array
           items:
@@ -2371,7 +2373,7 @@ components:
                 items: {$ref: "#/components/schemas/SystemWay"}
             additionalProperties: false
         queue:
-          description: null where this process has none
+          description: null if this process has no queue
           oneOf:
             - type: "null"
             - {$ref: "#/components/schemas/UnknownPart"}
@@ -2379,10 +2381,10 @@ components:
               required: [kind, depth, dead_letters, bytes, oldest_seconds, overdue]
               properties:
                 kind: {const: embedded}
-                depth: {type: integer, minimum: 0, description: Messages that wait or are being handled}
+                depth: {type: integer, minimum: 0, description: Messages waiting or being handled}
                 dead_letters: {type: integer, minimum: 0}
                 bytes: {type: integer, minimum: 0}
-                oldest_seconds: {type: [integer, "null"], description: Age of the oldest that waits}
+                oldest_seconds: {type: [integer, "null"], description: Age of the oldest waiting message}
                 fill: {type: number, minimum: 0, description: "The largest share of its quota that an action uses in the request queue; see `quotas` for journals"}
                 overdue: {$ref: "#/components/schemas/Overdue"}
               additionalProperties: false
@@ -2392,9 +2394,9 @@ components:
                 kind: {const: rabbitmq}
                 address: {type: string, description: Without user and password, example: "amqp://rabbitmq:5672/"}
                 connected: {type: boolean, description: Whether messages can be published and consumed now}
-                version: {type: string, description: "RabbitMQ's, once it was asked"}
-                because: {type: string, description: "Why RabbitMQ could not be asked, or which of its queues can't say how full they are"}
-                depth: {type: integer, minimum: 0, description: Messages that wait}
+                version: {type: string, description: "The RabbitMQ version, once known"}
+                because: {type: string, description: "Why RabbitMQ could not be queried, or which queues cannot report their depth"}
+                depth: {type: integer, minimum: 0, description: Waiting messages}
                 dead_letters: {type: integer, minimum: 0}
                 queues:
                   type: array
@@ -2425,7 +2427,7 @@ components:
         services:
           type: array
           description: >-
-            Each replica of each service, asked by itself where it is not in this process. At a service alone: what it says of itself.
+            Each replica of each service; those in other processes are queried individually. A service that runs alone reports only itself.
           items: {$ref: "#/components/schemas/SystemServiceRow"}
         sources: {$ref: "#/components/schemas/Sources"}
         destinations: {$ref: "#/components/schemas/Destinations"}
@@ -2451,7 +2453,7 @@ components:
             required: [name, self, state, leases]
             properties:
               name: {type: string}
-              self: {type: boolean, description: It is the process that answers}
+              self: {type: boolean, description: True for the responding process}
               state: {type: string, enum: [ok, gone]}
               leases: {type: integer, minimum: 0, description: The number of sources and destinations that it owns}
             additionalProperties: false
@@ -2472,7 +2474,7 @@ components:
                     state: {type: string, enum: [used, set_aside, probing]}
                     aside_ms: {type: integer}
                     because: {type: string}
-                    calls: {type: integer, minimum: 0, description: That this process has sent there}
+                    calls: {type: integer, minimum: 0, description: Calls that this process has sent to the address}
                     failures_in_a_row: {type: integer, minimum: 0}
                   additionalProperties: false
             additionalProperties: false
@@ -2485,15 +2487,15 @@ components:
         required: [action, source, label, taken, duplicates, state]
         properties:
           action: {type: string}
-          source: {type: string, description: "Its name, or else its address without login and options"}
+          source: {type: string, description: "Its name, or else its address without credentials and options"}
           label: {type: string, example: orders@shop}
-          taken: {type: integer, minimum: 0, description: "Messages since the start, including duplicates"}
+          taken: {type: integer, minimum: 0, description: "Messages since start-up, including duplicates"}
           duplicates: {type: integer, minimum: 0}
           state: {type: string, enum: [read, failing, ended, waiting, paused]}
           because: {type: string, description: "Why it is failing, waiting or paused"}
           owner: {type: string, description: "The process that reads it, with a shared journal"}
-          position: {type: string, description: "Where it continues, if FlexiConnect stores that"}
-          lag: {type: integer, minimum: 0, description: "Unread messages, if its server tells"}
+          position: {type: string, description: "Where it resumes, if FlexiConnect stores that"}
+          lag: {type: integer, minimum: 0, description: "Unread messages, if its server reports them"}
           lag_bytes: {type: integer, minimum: 0, description: Unread bytes of files}
           retained_bytes: {type: integer, minimum: 0, description: The WAL that PostgreSQL keeps for its replication slot}
           per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
@@ -2508,9 +2510,9 @@ components:
         required: [action, destination, label, delivered, pending, delayed, dead_letters, state]
         properties:
           action: {type: string}
-          destination: {type: string, description: "Its name, or else its address without login and options"}
+          destination: {type: string, description: "Its name, or else its address without credentials and options"}
           label: {type: string, example: orders@erp}
-          delivered: {type: integer, minimum: 0, description: Messages since the start}
+          delivered: {type: integer, minimum: 0, description: Messages since start-up}
           pending: {type: integer, minimum: 0, description: "Undelivered messages in the journal. Those in RabbitMQ are counted in `queue.queues`"}
           delayed: {type: integer, minimum: 0, description: Messages in the journal that are not due yet}
           dead_letters: {type: integer, minimum: 0, description: In the journal}
@@ -2600,7 +2602,7 @@ components:
       required: [action, reason, count, first_at, last_at, last_id, last_reason]
       properties:
         action: {type: string, description: The action or the destination's label}
-        reason: {type: string, description: What the reasons of its letters have in common}
+        reason: {type: string, description: The common part of its dead letters' reasons}
         count: {type: integer, minimum: 1}
         first_at: {type: string, format: date-time}
         last_at: {type: string, format: date-time}
@@ -2613,7 +2615,7 @@ components:
           required: [service, version, uptime_seconds, readiness, stores]
           properties:
             service: {enum: [authentication, logger, mail]}
-            address: {type: string, description: Not where it is in this process, example: "10.0.0.3:80"}
+            address: {type: string, description: Omitted if the service runs in this process, example: "10.0.0.3:80"}
             version: {type: string}
             uptime_seconds: {type: integer, minimum: 0}
             readiness: {$ref: "#/components/schemas/Readiness"}
@@ -2631,11 +2633,11 @@ components:
                 additionalProperties: false
           additionalProperties: false
         - type: object
-          description: It could not be asked
+          description: An unreachable service
           required: [service, error]
           properties:
             service: {enum: [authentication, logger, mail]}
-            address: {type: string, description: Missing where the service's name leads nowhere}
+            address: {type: string, description: Omitted if the service's name does not resolve}
             error: {type: string}
           additionalProperties: false
     SystemWay:
@@ -2644,10 +2646,10 @@ components:
       properties:
         via: {type: string, enum: [inproc, http, rpc, grpc, amqp]}
         state: {type: string, enum: [healthy, set_aside, probing]}
-        forbidden: {type: boolean, description: Callers may not ask for it}
-        aside_ms: {type: integer, description: For how long it is set aside yet}
-        calls: {type: integer, minimum: 0, description: Since the start}
-        errors: {type: integer, minimum: 0, description: "Of these, those that the transport or the service there failed"}
+        forbidden: {type: boolean, description: Callers may not request this transport}
+        aside_ms: {type: integer, description: How much longer it stays ejected}
+        calls: {type: integer, minimum: 0, description: Calls since start-up}
+        errors: {type: integer, minimum: 0, description: "Calls that failed in the transport or the service"}
         calls_per_second_10s: {type: number, minimum: 0}
         calls_per_second_60s: {type: number, minimum: 0}
         errors_per_second_60s: {type: number, minimum: 0}
@@ -2662,8 +2664,8 @@ components:
         required: [action, messages]
         properties:
           action: {type: string}
-          messages: {type: integer, minimum: 1, description: All of the action's that wait}
-          oldest_seconds: {type: integer, description: How long the oldest has waited; RabbitMQ does not tell}
+          messages: {type: integer, minimum: 1, description: All waiting messages of the action}
+          oldest_seconds: {type: integer, description: How long the oldest has waited; not available with RabbitMQ}
         additionalProperties: false
     UnknownPart:
       type: object
@@ -2676,15 +2678,15 @@ components:
       properties:
         id: {type: string}
         action: {type: string}
-        payload: {description: The message as it was}
-        payload_base64: {type: string, description: "Its bytes, where they are no text"}
+        payload: {description: The original payload}
+        payload_base64: {type: string, description: "The exact bytes, if they are not text"}
         reason: {type: string, description: The last error}
         attempts: {type: integer, minimum: 1}
         accepted_at: {type: string, format: date-time}
         dead_at: {type: string, format: date-time}
       additionalProperties: false
     LabEvent:
-      description: One event of a race
+      description: One event of a benchmark run
       oneOf:
         - type: object
           required: [type, bounds_ms, ways]
@@ -2714,18 +2716,18 @@ components:
       properties:
         via: {enum: [inproc, http, grpc, rpc, amqp]}
         sent: {type: integer, minimum: 0}
-        answered: {type: integer, minimum: 0, description: With success}
+        answered: {type: integer, minimum: 0, description: Successful requests}
         errors: {type: integer, minimum: 0}
-        missed: {type: integer, minimum: 0, description: "Due by now and not sent, because `in_flight` requests are under way"}
-        bytes: {type: integer, minimum: 0, description: Payload of the requests that were answered}
-        per_second: {type: number, minimum: 0, description: "Answered in the last second; in `done` over the whole race"}
+        missed: {type: integer, minimum: 0, description: "Requests that were due but not sent, because `in_flight` requests were running"}
+        bytes: {type: integer, minimum: 0, description: Payload bytes of the successful requests}
+        per_second: {type: number, minimum: 0, description: "Responses in the last second; in `done`, the average of the run"}
         p50_ms: {type: [number, "null"]}
         p95_ms: {type: [number, "null"]}
         p99_ms: {type: [number, "null"]}
-        buckets: {type: array, items: {type: integer, minimum: 0}, description: "How many were answered within each bound, so far"}
+        buckets: {type: array, items: {type: integer, minimum: 0}, description: "The number of responses so far in each latency bucket"}
         last_error: {type: string}
-        copies_stored: {type: [integer, "null"], description: "In `done`: entries that the store has of this way's; null where it can't be asked"}
-        unfinished: {type: [integer, "null"], description: "In `done`: answered, and not stored when `lab.patience` was over"}
+        copies_stored: {type: [integer, "null"], description: "In `done`: this transport's entries in the store; null if the store cannot be queried"}
+        unfinished: {type: [integer, "null"], description: "In `done`: entries acknowledged but not stored within `lab.patience`"}
       additionalProperties: false
     Readiness:
       type: object
