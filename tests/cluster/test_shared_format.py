@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# SPDX-License-Identifier: Apache-2.0
 """A stored shared journal stays readable. FLEXI_RECORD_JOURNAL=1 records the sample. Once a format is released, add a sample for the next one and keep this one."""
 
 import lzma

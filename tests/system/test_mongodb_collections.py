@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# SPDX-License-Identifier: Apache-2.0
 """Collections that another program has filled: moving them, and reading them without a full scan."""
 
 import datetime
