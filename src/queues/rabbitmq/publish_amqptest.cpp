@@ -78,12 +78,14 @@ TEST_F(AmqpTest, WhatWasConfirmedSurvivesConnectionsThatAreCut) {
   auto& client = connect(t);
   std::set<std::string> confirmed;
   std::atomic<bool> stop{false};
+  // More than can be in flight, so each cut hits a new connection.
+  const auto await_confirms = [&] { eventually([&, before = counted("confirmed")] { return counted("confirmed") >= before + 150; }); };
   std::thread cutter([&] {
     for (int i = 0; i < 4; ++i) {
-      std::this_thread::sleep_for(300ms);
+      await_confirms();
       cut_connections();
     }
-    std::this_thread::sleep_for(300ms);
+    await_confirms();
     stop = true;
   });
   run(publish_side_by_side(&client, &confirmed, &stop));
