@@ -2081,7 +2081,7 @@ components:
     ErrorKind:
       enum: [invalid_argument, unauthenticated, permission_denied, not_found, conflict, overloaded, unavailable, deadline_exceeded, cancelled, unimplemented, internal]
     Via:
-      enum: [auto, inproc, http, rpc, grpc, amqp, ws]
+      enum: [auto, inproc, http, rpc, grpc, amqp, ws, nats]
     Ack:
       enum: [accepted, stored]
     HandleRequest:
@@ -2091,7 +2091,7 @@ components:
         action: {type: string, description: "auth, log, mail, or an action that the configuration routes"}
         via: {$ref: "#/components/schemas/Via"}
         ack: {$ref: "#/components/schemas/Ack"}
-        id: {type: string, description: The idempotency key, as in the header}
+        id: {type: string, description: "The idempotency key, as in the header"}
         auth: {$ref: "#/components/schemas/Credentials"}
         log: {$ref: "#/components/schemas/LogEntry"}
         mail: {$ref: "#/components/schemas/Mail"}
@@ -2155,7 +2155,7 @@ components:
         fields: {type: object, description: "Omitted if none. Nested objects are flattened to dotted names"}
         created_at: {type: string, format: date-time, description: When the broker accepted the message}
         updated_at: {type: string, format: date-time}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         duplicates: {type: integer, minimum: 0, description: "The number of duplicates received; not included in lists"}
@@ -2174,7 +2174,7 @@ components:
         attempts: {type: integer, minimum: 1, description: SMTP delivery only}
         answer: {type: string, description: "The SMTP server's last reply, or why it was unreachable", example: "250 2.0.0 Ok: queued as 4BqT7x"}
         refused: {$ref: "#/components/schemas/RefusedRecipients"}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         duplicates: {type: integer, minimum: 0}
@@ -2203,7 +2203,7 @@ components:
         accepted_at: {type: string, format: date-time}
         at: {type: string, format: date-time, description: "When it entered this state or, if queued, when its next attempt is due"}
         duplicates: {type: integer, minimum: 0, description: "The number of duplicates received; omitted if the component does not count them"}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         destinations:
@@ -2267,7 +2267,7 @@ components:
         to: {type: array, items: {type: string}}
         subject: {type: string}
         created_at: {type: string, format: date-time}
-        way: {type: string, enum: [inproc, http, rpc, grpc, amqp], description: The transport it arrived by}
+        way: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats], description: The transport it arrived by}
         trace_id: {$ref: "#/components/schemas/TraceId"}
         hops: {$ref: "#/components/schemas/Hops"}
         duplicates: {type: integer, minimum: 0}
@@ -2644,7 +2644,7 @@ components:
       type: object
       required: [via, state, forbidden, calls, errors, calls_per_second_10s, calls_per_second_60s, p50_ms, p99_ms, errors_per_second_60s]
       properties:
-        via: {type: string, enum: [inproc, http, rpc, grpc, amqp]}
+        via: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats]}
         state: {type: string, enum: [healthy, set_aside, probing]}
         forbidden: {type: boolean, description: Callers may not request this transport}
         aside_ms: {type: integer, description: How much longer it stays ejected}
