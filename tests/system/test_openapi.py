@@ -185,3 +185,11 @@ def test_it_is_openapi():
     references = re.findall(r"#/components/[\w/]+", (ROOT / "schemas/openapi.yaml").read_text())
     for reference in references:
         RESOLVER.resolve(reference)
+
+
+def test_every_transport_is_described(http):
+    refusal = http.post("/handle", json={"action": "log", "log": {"name": "a", "data": "b"}, "via": "pigeon"}).json()["message"]
+    transports = set(re.findall(r"\w+", refusal.partition("must be one of ")[2])) - {"or", "and"}
+    schemas = DOCUMENT["components"]["schemas"]
+    assert set(schemas["Via"]["enum"]) == transports
+    assert set(schemas["SystemWay"]["properties"]["via"]["enum"]) == transports - {"auto"}
