@@ -235,7 +235,8 @@ TEST_P(Transports, EachTextOfAnEntryArrives) {
 TEST_P(Transports, TheLimitHoldsToTheByte) {
   if (!can().limits_bodies) {
     constexpr std::size_t kBeyondEveryWire = 32 << 20;
-    ASSERT_TRUE(call(log_request(std::string(kBeyondEveryWire, 'x'))));
+    const auto reply = call(log_request(std::string(kBeyondEveryWire, 'x')), CallContext::with_timeout(60s));  // it takes seconds under a sanitizer
+    ASSERT_TRUE(reply) << reply.error().message;
     EXPECT_EQ(handler.last_request.payload.get<core::LogEntry>().data, std::string(kBeyondEveryWire, 'x'));
     return;
   }
