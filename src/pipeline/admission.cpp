@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/source_hop.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
 #include "pipeline/ids.hpp"
@@ -14,13 +15,6 @@ using core::Result;
 using ReceiptState = core::Receipt::State;
 
 namespace {
-
-/// A source as a hop: printable, without spaces.
-std::string source_hop(std::string_view source, core::Timestamp at) {
-  std::string hop = "from:";
-  for (unsigned char c : source.substr(0, 200)) hop += c > 0x20 && c < 0x7f && c != '@' ? static_cast<char>(c) : '_';
-  return hop + "@" + std::to_string(core::to_unix_micros(at));
-}
 
 /// The message will never arrive, and somebody knows that, so its id may be used again.
 bool frees_id(const Disposition& disposition) {
@@ -71,7 +65,7 @@ Result<std::shared_ptr<const core::Batch>> Admission::new_records_of(const Sourc
 
 Result<std::uint64_t> Admission::admit(const SourceBatch& batch) {
   if (active_.empty()) return core::unavailable(batch.source.identity.label + " has no destination");
-  const auto hops = source_hop(batch.source.identity.display, appender_.now());
+  const auto hops = core::source_hop(batch.source.identity.display, appender_.now());
   FLEXI_TRY(const auto records, new_records_of(batch));
   auto duplicates = batch.redeliveries + batch.batch->size() - records->size();
   if (!batch.has_text_ids) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/source_hop.hpp"
 #include "pipeline/shape.hpp"
 
 namespace flexi::pipeline {
@@ -16,8 +17,8 @@ core::Json payload_of(const core::Entry& entry) {
 core::Error located(core::Error error, const core::Entry& entry) {
   if (entry.location.line == 0) return error;
   auto file = entry.location.file;
-  if (constexpr std::string_view kHop = "from:"; file.empty() && entry.hops.starts_with(kHop)) {
-    file = entry.hops.substr(kHop.size(), entry.hops.find('@') - kHop.size());
+  if (file.empty()) {
+    file = core::source_in(entry.hops);
     for (const std::string_view prefix : {"file:", "//"})
       if (file.starts_with(prefix)) file.remove_prefix(prefix.size());
   }

@@ -216,3 +216,11 @@ def test_the_advice_for_a_missing_right_to_the_cursor_table_works(server, tmp_pa
         server.run(advice[0].replace("\\", "").replace("TO ROLE", "TO loader"))
         assert copy.wait(60) == 0, copy.said()
     assert server.run("TABLE locked.rows") == [(1,)]
+
+
+def test_a_failure_names_a_long_path_in_full(server, tmp_path):
+    server.run("CREATE TABLE deep (n int)")
+    file = tmp_path / ("a" * 120) / ("b" * 120) / "rows.csv"
+    file.parent.mkdir(parents=True)
+    file.write_text("n\nseven\n")
+    assert f"\n{file}:2: " in run_copy(tmp_path, str(file), server.destination("deep"), status=1).said

@@ -36,6 +36,8 @@ auto find(const Table& table, std::string_view name) {
   return std::find_if(std::begin(table), std::end(table), [&](auto& entry) { return entry.first == name; });
 }
 
+bool is_loopback_host(std::string_view host) { return host == "localhost" || host == "::1" || host == "[::1]" || host.starts_with("127."); }
+
 void append(runtime::Problems& all, const runtime::Problems& more) { all.insert(all.end(), more.begin(), more.end()); }
 
 core::Result<void> check_endpoint(const std::string& endpoint, const core::Scheme& scheme) {
@@ -294,8 +296,7 @@ bool Settings::listens_on_loopback() const {
   bool all = true;
   each_transport([&all](auto& transport) {
     const auto& listen = transport.listen();
-    const auto host = listen.substr(0, listen.rfind(':'));
-    all = all && (listen.empty() || host == "localhost" || host == "[::1]" || host.starts_with("127."));
+    all = all && (listen.empty() || is_loopback_host(listen.substr(0, listen.rfind(':'))));
   });
   return all;
 }
@@ -408,7 +409,7 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   for (auto& [name, action] : loaded.settings.actions) action.protected_is_set = origins.contains("actions." + name + ".protected");
   append(warnings, doubts);
   const auto& smtp = loaded.settings.smtp;
-  const bool is_local = smtp.host.empty() || smtp.host == "localhost" || smtp.host == "::1" || smtp.host.starts_with("127.");
+  const bool is_local = smtp.host.empty() || is_loopback_host(smtp.host);
   if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
     warnings.push_back({"smtp.encryption", "is none, so the password is sent unencrypted: set MAIL_ENCRYPTION to tls (port 587) or ssl (465)"});
   append(warnings, endpoint_warnings(loaded.settings.actions));

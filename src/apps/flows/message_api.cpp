@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/hops.hpp"
+#include "core/source_hop.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/moment.hpp"
@@ -71,9 +72,8 @@ void write_bytes(JsonWriter& json, const std::string& name, std::string_view byt
 }
 
 std::string origin_of(const pipeline::Message& message) {
-  constexpr std::string_view kFrom = "from:";
+  if (const auto source = core::source_in(message.hops); !source.empty()) return std::string(source);
   const auto hops = core::read_hops(message.hops);
-  if (!hops.empty() && hops.front().at.starts_with(kFrom)) return std::string(hops.front().at.substr(kFrom.size()));
   return !hops.empty() && hops.front().at == "hook" ? "hook" : "caller";
 }
 

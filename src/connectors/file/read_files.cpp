@@ -5,6 +5,7 @@
 
 #include "connectors/file/file_reading.hpp"
 #include "connectors/file/tracked_files.hpp"
+#include "core/source_hop.hpp"
 
 namespace flexi::connectors::file {
 
@@ -101,10 +102,10 @@ class FilesReader {
   Result<bool> open_reader(TrackedFile& file) {
     FLEXI_TRY(open(file));
     const auto path = file.mark.rotated ? file.mark.name : shown_path(file);  // its extension decides the format
-    const bool fits_hop = std::ranges::all_of(path, [](unsigned char c) { return c > ' ' && c < 0x7f && c != '@'; });
+    const bool names_file = files_.names_several() || !core::fits_source_hop(path);
     auto reader =
         std::make_unique<RecordReader>(file.file, RecordReader::Context{intake_, options_, path, file.mark.file + " " + std::to_string(file.mark.begun),
-                                                                        files_.names_several() || !fits_hop, [this] { return push(); }});
+                                                                        names_file, [this] { return push(); }});
     FLEXI_TRY(const bool unchanged, reader->resume(file.mark.position));
     if (unchanged) file.reader = std::move(reader);
     return unchanged;

@@ -3,6 +3,8 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include "connectors/postgres/row_converter.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -46,7 +48,7 @@ std::string payload_warning(const Table& table, const SourceColumns& columns) {
     return "it has no column " + quoted_name(columns.payload) + ", so whole rows are read (to confirm that, write ?payload=none)";
   if (!has_payload || columns.is_payload_given) return {};
   for (const auto& [name, column] : table.columns)
-    if (name != columns.payload && name != columns.cursor && name != "message_id")
+    if (name != columns.payload && name != columns.cursor && name != WriteOptions::kDefaultId)
       return "only its column \"payload\" is read, not " + quoted_name(name) + " (add ?payload=none for whole rows, or ?payload=payload to confirm)";
   return {};
 }
