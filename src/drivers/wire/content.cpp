@@ -29,7 +29,9 @@ void append_bytes(std::string& out, std::string_view bytes) {
   out += "\"}";
 }
 
-core::Error wrong(std::string_view name, std::string_view what) { return core::invalid_argument(std::string(kMember).append(".").append(name).append(what)); }
+core::Error bad_member(std::string_view name, std::string_view what) {
+  return core::invalid_argument(std::string(kMember).append(".").append(name).append(what));
+}
 
 Result<std::string> read_bytes(dom::element element, std::string_view name) {
   std::string_view text;
@@ -37,12 +39,12 @@ Result<std::string> read_bytes(dom::element element, std::string_view name) {
   dom::object object;
   if (!element.get(object) && !object["base64"].get(text))
     if (auto bytes = runtime::base64_decode_any(text)) return std::move(*bytes);
-  return wrong(name, " must be a string, or {\"base64\":\"…\"}");
+  return bad_member(name, " must be a string, or {\"base64\":\"…\"}");
 }
 
 Result<void> read_headers(dom::element element, Content& content) {
   dom::object headers;
-  if (element.get(headers)) return wrong("headers", " must be an object of strings");
+  if (element.get(headers)) return bad_member("headers", " must be an object of strings");
   for (auto [name, value] : headers) {
     FLEXI_TRY(auto text, read_bytes(value, "headers." + std::string(name)));
     content.headers.emplace_back(name, std::move(text));
@@ -147,15 +149,15 @@ Result<Content> content_of(const core::Json& payload) {
       if (content.bytes.empty()) content.bytes = "null";
     } else if (name == "text") {
       ++bodies;
-      if (value.get(text)) return wrong(name, " must be a string");
+      if (value.get(text)) return bad_member(name, " must be a string");
       content.bytes = text;
     } else if (name == "base64") {
       ++bodies;
       auto bytes = value.get(text) ? std::nullopt : runtime::base64_decode_any(text);
-      if (!bytes) return wrong(name, " must be base64");
+      if (!bytes) return bad_member(name, " must be base64");
       content.bytes = std::move(*bytes);
     } else {
-      return wrong(name, " is not known: there are key, type, headers, and one of json, text, base64");
+      return bad_member(name, " is not known: there are key, type, headers, and one of json, text, base64");
     }
   }
   if (bodies != 1) return core::invalid_argument("$message wants exactly one of json, text and base64");

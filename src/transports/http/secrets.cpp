@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/http/secrets.hpp"
 
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -12,12 +13,7 @@ namespace {
 
 constexpr std::chrono::seconds kLookAgain{1};
 constexpr std::size_t kMostFileBytes = 4096;
-constexpr std::string_view kBlanks = " \t\r\n", kPrefix = "whsec_";
-
-std::string_view trimmed(std::string_view text) {
-  const auto begin = text.find_first_not_of(kBlanks);
-  return begin == text.npos ? std::string_view() : text.substr(begin, text.find_last_not_of(kBlanks) - begin + 1);
-}
+constexpr std::string_view kPrefix = "whsec_";
 
 }  // namespace
 
@@ -33,7 +29,7 @@ Result<Secrets::Keys> Secrets::read() const {
   auto keys = std::make_shared<std::vector<std::string>>();
   for (std::string_view rest = text; !rest.empty();) {
     const auto end = std::min(rest.find('\n'), rest.size());
-    auto line = trimmed(rest.substr(0, end));
+    auto line = runtime::trimmed(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (line.empty()) continue;
     if (form_ == Form::text) {
