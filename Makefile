@@ -8,6 +8,7 @@ ARGS ?=
 FUZZ_SECONDS ?= 60
 MINUTES ?= 10
 SEED ?=
+SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
@@ -38,17 +39,17 @@ run: quick ## build quickly and start everything in one process (ARGS="--http-li
 run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, RabbitMQ and a mail catcher, in temporary folders, until Ctrl-C
 	@exec tools/run-services $(QUICK)/flexiconnect $(ARGS)
 
-test: deps-test $(QUICK)/build.ninja ## build everything and run every test; the last line counts them
+test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with SLOW=yes also the slow ones; the last line counts them
 	@tools/check-style $(QUICK) || [ $$? = 3 ]  # 3: not all could be looked at, and it says why
 	@ninja -C $(QUICK)
-	@tools/run-tests $(QUICK)
+	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
 
 test-services: deps-test quick ## each service as a process on real servers, a real Kafka, a MongoDB replica set, and the newest server versions
 	@ninja -C $(QUICK) kafka_mock
 	@tools/deps services
 	@tools/test-services $(QUICK)/flexiconnect $(ARGS)
 
-soak: deps-test quick ## what takes long by its nature: outages of 20 s (make test has a short one of each), then faults at random for MINUTES; SEED repeats a run
+soak: deps-test quick ## what takes long by its nature: outages of 20 s (make test SLOW=yes has a short one of each), then faults at random for MINUTES; SEED repeats a run
 	@FLEXI_SOAK_MINUTES=$(MINUTES) FLEXI_SOAK_SEED=$(SEED) tools/soak $(QUICK)/flexiconnect $(ARGS)
 
 test-all: ## every suite: make test, test-services, soak, test-containers, check, and the release with the bench programs compiled; says what could not run

@@ -20,6 +20,28 @@ import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
 from waiting import eventually  # noqa: E402
 
+# `make test` leaves these out unless SLOW=yes, and the browser tests too. Each is the start of a test's id.
+SLOW = (
+    "chaos/test_destinations.py",
+    "chaos/test_kills.py",
+    "chaos/test_mails.py",
+    "chaos/test_outages.py",
+    "chaos/test_queues.py",
+    "cluster/test_failover.py",
+    "deploy/test_deb.py",
+    "deploy/test_proxy_updates.py",
+    "deploy/test_systemd.py",
+    "endpoints/test_conformance.py::test_order_is_kept_through_an_outage",
+    "endpoints/test_conformance.py::test_our_process_is_killed_while",
+    "endpoints/test_cron.py::test_comes_every_minute",
+    "system/test_amqp_outage.py",
+)
+
+
+def pytest_itemcollected(item):
+    if item.nodeid.startswith(SLOW) or item.get_closest_marker("browser"):
+        item.add_marker(pytest.mark.slow)
+
 
 def group_of(item):
     """Whose tests one worker runs one after another, since they share what is costly to start; None: any worker may run it at any time."""
