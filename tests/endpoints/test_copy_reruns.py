@@ -158,3 +158,13 @@ def test_a_preview_does_not_suppress_the_copy(tmp_path):
     run_copy(tmp_path, "a.csv", "out.jsonl", "--peek", "--shape", "payload -> 'a'")
     run_copy(tmp_path, "a.csv", "out.jsonl")
     assert json_lines((tmp_path / "out.jsonl").read_bytes()) == ["1", {"a": "1", "b": "2"}]
+
+
+def test_says_that_correcting_a_file_repeats_its_good_rows(tmp_path):
+    source = tmp_path / "in.csv"
+    source.write_text("id,name\n1,Ada\n2,Grace,extra\n")
+    assert "correcting the file repeat what was written, so first remove the output" in run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    source.write_text("id,name\n1,Ada\n2,Grace\n")
+    (tmp_path / "out.jsonl").unlink()
+    assert "unchanged records are read again too" in run_copy(tmp_path, "in.csv", "out.jsonl", "--discard-failed").said
+    assert [row["id"] for row in json_lines((tmp_path / "out.jsonl").read_bytes())] == ["1", "2"]

@@ -224,3 +224,13 @@ def test_a_failure_names_a_long_path_in_full(server, tmp_path):
     file.parent.mkdir(parents=True)
     file.write_text("n\nseven\n")
     assert f"\n{file}:2: " in run_copy(tmp_path, str(file), server.destination("deep"), status=1).said
+
+
+def test_the_advice_after_correcting_an_option_of_the_destination_works(server, tmp_path):
+    server.run("CREATE TABLE totals (id int PRIMARY KEY, total numeric)")
+    (tmp_path / "in.csv").write_text("id,total\n1,5\n2,n/a\n")
+    assert "add ?null=n/a" in run_copy(tmp_path, "in.csv", server.destination("totals"), status=1).said
+    corrected = ("in.csv", server.destination("totals") + "?null=n/a")
+    assert "only the destination or its options, use --retry-failed" in run_copy(tmp_path, *corrected, status=1).said
+    run_copy(tmp_path, *corrected, "--retry-failed")
+    assert server.run("SELECT id, total::int FROM totals ORDER BY id") == [(1, 5), (2, None)]

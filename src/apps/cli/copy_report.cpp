@@ -96,8 +96,11 @@ void CopyReport::advise(const Copied& copied) {
     notice("failed messages are kept. Run the same command with --rejects FILE to save them, --retry-failed to send them again, or --discard-failed");
   if (copied.failed_earlier > 0)
     notice(counted(copied.failed_earlier, "message") +
-           " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed would send the old values");
-  if (copied.failed > 0 && copied.can_reread) notice("to parse the source again with other options, use --restart, which also repeats what was written");
+           " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed would send the old values. "
+           "If you have corrected only the destination or its options, use --retry-failed");
+  if (copied.failed > 0 && copied.can_reread)
+    notice("to parse the source again with other options, use --restart. Both that and correcting the file repeat what was written, "
+           "so first remove the output, or add ?upsert=COLUMN to a table");
   if (copied.waiting > 0 || copied.has_unread) notice("interrupted: run the same command again to deliver the rest");
 }
 

@@ -260,7 +260,8 @@ void TrackedFiles::bind(TrackedFile& file, const ListedFile& to, bool listed) co
 
 void TrackedFiles::restart(TrackedFile& file) {
   file.close_reader();
-  if (file.mark.position.offset > 0) intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file");
+  if (file.mark.position.offset > 0)
+    intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file; unchanged records are read again too");
   auto mark = new_mark(file.mark.name, *file.status);
   mark.begun = std::max(mark.begun, file.mark.begun + 1);
   mark.target = file.mark.target;

@@ -140,8 +140,8 @@ Result<void> read_stream(Capture& capture) {
   const int code = capture.connection.code();
   if (result || (code != codes::kHistoryLost && code != codes::kStreamFatal)) return result;
   return core::invalid_argument(capture.address.name +
-                                    ": the oplog no longer has the position that was read, so changes are missing. To begin again with a snapshot, run "
-                                    "`flexiconnect sources reset`, or `copy --restart`",
+                                    ": the oplog no longer has the position that was read, so changes are missing. To begin again with a snapshot, "
+                                    "empty any mirror and run `flexiconnect sources reset`, or `copy --restart`",
                                 result.error().message);
 }
 

@@ -31,7 +31,8 @@ std::string default_slot(const std::string& reader, const std::string& database,
 }
 
 core::Error changes_missed(const std::string& cause) {
-  return core::invalid_argument(cause + ", so changes are missing. To begin again with a snapshot, run `flexiconnect sources reset`, or `copy --restart`");
+  constexpr const char* kAdvice = "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset`, or `copy --restart`";
+  return core::invalid_argument(cause + ", so changes are missing. " + kAdvice);
 }
 
 class ChangeSource final : public core::Source {
