@@ -23,9 +23,12 @@ function(flexi_install_program component prefix zsh_folder)
   set(doc ${prefix}share/doc/flexiconnect)
   install(TARGETS flexiconnect RUNTIME DESTINATION ${prefix}bin COMPONENT ${component})
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${doc} COMPONENT ${component})
-  install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${doc} COMPONENT ${component})
-  install(DIRECTORY ${CMAKE_SOURCE_DIR}/schemas/ DESTINATION ${prefix}share/flexiconnect/schemas COMPONENT ${component}
-          FILES_MATCHING PATTERN "*.proto" PATTERN "*.capnp" PATTERN "*.yaml" PATTERN "*.sql")
+  install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/examples DESTINATION ${doc} COMPONENT ${component}
+          PATTERN __pycache__ EXCLUDE PATTERN flexiconnect-data EXCLUDE)
+  foreach(folder ${prefix}share/flexiconnect ${doc})  # the manual links to the second copy
+    install(DIRECTORY ${CMAKE_SOURCE_DIR}/schemas DESTINATION ${folder} COMPONENT ${component}
+            FILES_MATCHING PATTERN "*.proto" PATTERN "*.capnp" PATTERN "*.yaml" PATTERN "*.sql")
+  endforeach()
   flexi_install_output(${component} ${prefix}share/bash-completion/completions/flexiconnect ${program} completion bash)
   flexi_install_output(${component} ${prefix}share/zsh/${zsh_folder}/_flexiconnect ${program} completion zsh)
   flexi_install_output(${component} ${prefix}share/fish/vendor_completions.d/flexiconnect.fish ${program} completion fish)

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -22,6 +23,13 @@ def run(*command, cwd=None, **variables):
 
 def files_in(folder):
     return {str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()}
+
+
+def check_links(manual):
+    """Only what is written for contributors is missing."""
+    links = {(page.parent / link).resolve() for page in manual.rglob("*.md") for link in re.findall(r"\]\(([^)\s#:]+)[)#]", page.read_text())}
+    assert manual / "examples/README.md" in links
+    assert {link.relative_to(manual).parts[0] for link in links if not link.exists()} <= {"ARCHITECTURE.md", "CONTRIBUTING.md", "bench", "tests"}
 
 
 def check_first_request(command, cwd):
@@ -49,6 +57,7 @@ def test_install_and_uninstall(tmp_path):
         "share/doc/flexiconnect/docs/guides/copy.md",
         "share/flexiconnect/schemas/openapi.yaml",
     }
+    check_links(prefix / "share/doc/flexiconnect")
     check_first_request([prefix / "bin/flexiconnect"], tmp_path)
     run(ROOT / "tools/install", "--remove", "/opt/my tools", DESTDIR=str(tmp_path / "stage"))
     assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
@@ -67,6 +76,7 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     run("tar", "-xzf", archive, "--strip-components=1", "-C", root / "opt")
     (root / "bin/flexiconnect").symlink_to("/opt/bin/flexiconnect")
     assert files_in(root / "opt") >= {"lib/librdkafka.so.1", "lib/libpq.so.5", "lib/libmosquitto.so.1", "share/doc/flexiconnect/licences/librdkafka1"}
+    assert "Chart.js" in (root / "opt/share/doc/flexiconnect/licences/libjs-chart.js").read_text()
 
     program = ["chroot", root, "/bin/flexiconnect"]
     check_first_request(program, tmp_path)
@@ -75,3 +85,8 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     assert json.loads((root / "people.jsonl").read_text()) == {"id": "1", "name": "Müller €"}
     (root / "flexiconnect.toml").write_text('[actions.a]\nto = ["kafka://127.0.0.1:1/a", "mqtt://127.0.0.1:1/a", "postgres://127.0.0.1:1/a/b"]\n')
     run(*program, "check-config")
+
+    shutil.copy(root / "opt/bin/flexiconnect", tmp_path / "copied")
+    for launcher, advice in ((tmp_path / "copied", "instead of copying"), ((root / "opt").rename(root / "a:b") / "bin/flexiconnect", "without a colon")):
+        refused = subprocess.run([launcher, "version"], capture_output=True, text=True, timeout=60)
+        assert (refused.returncode, advice in refused.stderr) == (1, True), refused.stderr
