@@ -98,9 +98,9 @@ class Server:
             "password": PASSWORD,
         }
         self.settings.write_text(CONFIGURATION.format(**values))
-        cluster = urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")
+        cluster = urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")  # may begin with a hyphen
         login = ["--add-scram", f"SCRAM-SHA-512=[name={USER},password={PASSWORD}]"]
-        self.run("kafka.tools.StorageTool", "format", "--cluster-id", cluster, "--config", str(self.settings), *login).wait()
+        self.run("kafka.tools.StorageTool", "format", f"--cluster-id={cluster}", "--config", str(self.settings), *login).wait()
 
     def run(self, main: str, *words: str) -> "subprocess.Popen[bytes]":
         with (self.folder / "kafka.log").open("ab") as log:
