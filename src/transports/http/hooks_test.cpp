@@ -135,6 +135,11 @@ TEST_F(HooksTest, AFileThatCantBeUsedIsNamed) {
   }
 }
 
+TEST_F(HooksTest, ASecretLosesOnlyItsPadding) {
+  const auto secrets = Secrets::open(file("padded", " \tone \r\n\r\n\ftwo\v\n"), Secrets::Form::text).value();
+  EXPECT_THAT(*secrets->keys(), testing::ElementsAre("one", "\ftwo\v"));
+}
+
 TEST_F(HooksTest, AWebhookGetsTheMessageItselfAndIsBelievedByItsReceiver) {
   PeerHeader peer{.host = "erp", .target = "/in", .webhook = true};
   peer.secrets = Secrets::open(file("standard", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\nwhsec_bmV3\n"), Secrets::Form::standard).value();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transports/http/secrets.hpp"
 
-#include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -14,6 +13,13 @@ namespace {
 constexpr std::chrono::seconds kLookAgain{1};
 constexpr std::size_t kMostFileBytes = 4096;
 constexpr std::string_view kPrefix = "whsec_";
+
+/// Unlike runtime::trimmed(), keeps a form feed or vertical tab, which may be part of the secret.
+std::string_view without_padding(std::string_view line) {
+  constexpr std::string_view kPadding = " \t\r";
+  line.remove_prefix(std::min(line.find_first_not_of(kPadding), line.size()));
+  return line.substr(0, line.find_last_not_of(kPadding) + 1);
+}
 
 }  // namespace
 
@@ -29,7 +35,7 @@ Result<Secrets::Keys> Secrets::read() const {
   auto keys = std::make_shared<std::vector<std::string>>();
   for (std::string_view rest = text; !rest.empty();) {
     const auto end = std::min(rest.find('\n'), rest.size());
-    auto line = runtime::trimmed(rest.substr(0, end));
+    auto line = without_padding(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (line.empty()) continue;
     if (form_ == Form::text) {
