@@ -15,8 +15,8 @@ from deb_package import BINARY, ENVIRONMENT, ROOT
 FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grpc", "rpc")]
 
 
-def run(*command, cwd=None, **variables):
-    done = subprocess.run(command, capture_output=True, text=True, cwd=cwd, env=ENVIRONMENT | variables, timeout=600)
+def run(*command, cwd=None, umask=-1, **variables):
+    done = subprocess.run(command, capture_output=True, text=True, cwd=cwd, umask=umask, env=ENVIRONMENT | variables, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -63,6 +63,12 @@ def test_install_and_uninstall(tmp_path):
     assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
 
 
+def test_a_strict_umask_does_not_hide_the_installation_from_other_users(tmp_path):
+    prefix = tmp_path / "local"
+    run(ROOT / "tools/install", BINARY.parent, prefix, umask=0o077)
+    assert {path.stat().st_mode & 0o777 for path in (prefix, *prefix.rglob("*"))} == {0o755, 0o644}
+
+
 def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     if os.geteuid() != 0:
         pytest.skip("chroot needs root")
@@ -71,9 +77,10 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
         (root / folder).mkdir(parents=True)
     for name in ("sh", "readlink"):
         shutil.copy("/bin/busybox", root / "bin" / name)
-    run(ROOT / "tools/archive", BINARY.parent, tmp_path)
+    run(ROOT / "tools/archive", BINARY.parent, tmp_path, umask=0o077)
     [archive] = tmp_path.glob("flexiconnect-*.tar.gz")
     run("tar", "-xzf", archive, "--strip-components=1", "-C", root / "opt")
+    assert {path.stat().st_mode & 0o777 for path in (root / "opt").rglob("*")} == {0o755, 0o644}
     (root / "bin/flexiconnect").symlink_to("/opt/bin/flexiconnect")
     assert files_in(root / "opt") >= {"lib/librdkafka.so.1", "lib/libpq.so.5", "lib/libmosquitto.so.1", "share/doc/flexiconnect/licences/librdkafka1"}
     assert "Chart.js" in (root / "opt/share/doc/flexiconnect/licences/libjs-chart.js").read_text()
