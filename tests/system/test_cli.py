@@ -71,6 +71,13 @@ def test_completion_offers_a_roles_settings():
     assert "--http-listen" in offered
 
 
+def test_help_and_completion_offer_every_transport(http):
+    refusal = http.post("/handle", json={"action": "log", "log": {"name": "a", "data": "b"}, "via": "pigeon"}).json()["message"]
+    transports = set(refusal.partition("must be one of ")[2].split(", "))
+    assert set(re.search("The transport: (.+)", ok(run_cli("send", "--help")))[1].split(", ")) == transports
+    assert set(re.search(r'--via\) offers="(.+)"', ok(run_cli("completion", "bash")))[1].split()) == transports
+
+
 def test_a_typing_error_in_a_field_is_not_dropped(shared, http, unique):
     for arguments, said in ((["log", f"name={unique}", "data=b", "extra=c"], "extra"), (["mail", "to=a@example.com", "text=x"], "text"),
                             (["auth", "mail=a@example.com"], "mail"), (["log", "--payload", json.dumps({"name": unique, "data": "x"}), "name=zzz"], "--payload")):

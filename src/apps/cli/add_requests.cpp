@@ -17,11 +17,11 @@ void add_send(Commands& commands) {
   command.add_option("action", options.action, "log, mail, auth, or an action of the configuration")->required();
   command.add_option("fields", options.fields, "The payload's fields, each as name=value (auth prompts for the password)");
   command.add_option("--payload", options.payload, "The payload as JSON instead; - reads it from standard input");
-  command.add_option("--via", options.via, "auto, inproc, http, rpc, grpc, amqp");
+  command.add_option("--via", options.via, "The transport: auto, inproc, http, rpc, grpc, amqp, ws, nats");
   command.add_option("--ack", options.ack, "accepted (durably queued) or stored (the destination has it)");
   command.add_option("--key", options.key, "Idempotency key: the same key again is the same message");
   const auto later = [&options](const std::string& what, core::Timestamp time) {
-    if (time <= std::chrono::system_clock::now()) throw CLI::ValidationError(what, "must lie in the future");
+    if (time <= std::chrono::system_clock::now()) throw CLI::ValidationError(what, "must be in the future");
     options.at = core::to_rfc3339(time);
   };
   command

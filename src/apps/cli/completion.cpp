@@ -16,7 +16,7 @@ namespace {
 
 /// What an argument or an option's value can be, where that is a choice.
 constexpr std::pair<std::string_view, std::string_view> kChoices[] = {
-    {"send", "log mail auth"},         {"completion", "bash zsh fish"},       {"--via", "auto inproc http rpc grpc amqp"}, {"--ack", "accepted stored"},
+    {"send", "log mail auth"},         {"completion", "bash zsh fish"},       {"--via", "auto inproc http rpc grpc amqp ws nats"}, {"--ack", "accepted stored"},
     {"--log-format", "auto json human"}, {"--log-level", "debug info warning error"},
     {"export", "users logs all"},      {"--only", "users logs"},             {"--profile", "host container"},   {"--role", "broker authentication logger mail listener front-end"}};
 
