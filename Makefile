@@ -15,12 +15,12 @@ PREFIX ?= /usr/local
 .PHONY: help deps deps-test build quick run run-services test test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
 
-deps: ## install the packages that building and running need (apt, as root or through sudo)
+deps: ## install the packages for building and running (apt, as root or with sudo)
 	@tools/deps build
 
-deps-test: ## … and those that the tests need
+deps-test: ## also install the packages for the tests
 	@tools/deps build test
 
 build/%/build.ninja: | deps
@@ -29,10 +29,10 @@ build/%/build.ninja: | deps
 build: deps $(BUILD)/build.ninja ## build the release
 	@ninja -C $(BUILD) flexiconnect
 
-quick: deps $(QUICK)/build.ninja ## build in a fraction of the time a program that is several times slower
+quick: deps $(QUICK)/build.ninja ## build without optimisation: quicker to compile, but several times slower to run
 	@ninja -C $(QUICK) flexiconnect
 
-run: quick ## build quickly and start everything in one process (ARGS="--http-listen 127.0.0.1:0" and the like)
+run: quick ## build without optimisation and start everything in one process (flags: ARGS="--http-listen 127.0.0.1:0")
 	@[ $(QUICK) != build/quick ] || echo "This is a quick build. For a program at full speed: make build, then $(BUILD)/flexiconnect"
 	@exec $(QUICK)/flexiconnect $(ARGS)
 
@@ -44,18 +44,18 @@ test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with
 	@ninja -C $(QUICK)
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
 
-test-services: deps-test quick ## each service as a process on real servers, a real Kafka, a MongoDB replica set, and the newest server versions
+test-services: deps-test quick ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
 	@ninja -C $(QUICK) kafka_mock
 	@tools/deps services
 	@tools/test-services $(QUICK)/flexiconnect $(ARGS)
 
-soak: deps-test quick ## what takes long by its nature: outages of 20 s (make test SLOW=yes has a short one of each), then faults at random for MINUTES; SEED repeats a run
+soak: deps-test quick ## test 20 s outages, repeated kills, and random faults for MINUTES; SEED repeats a run
 	@FLEXI_SOAK_MINUTES=$(MINUTES) FLEXI_SOAK_SEED=$(SEED) tools/soak $(QUICK)/flexiconnect $(ARGS)
 
-test-all: ## every suite: make test, test-services, soak, test-containers, check, and the release with the bench programs compiled; says what could not run
+test-all: ## build the release and the benchmarks, run every test suite, and list what was skipped
 	@tools/test-all
 
-deb: build ## pack what is built as a Debian package (docs/deployment/packages.md)
+deb: build ## build the Debian package (docs/deployment/packages.md)
 	@cd $(BUILD) && cpack -G DEB && rm -rf _CPack_Packages
 
 install: build ## install the release, its manual and shell completion in PREFIX (/usr/local), below DESTDIR
@@ -77,19 +77,19 @@ reference: quick ## regenerate the reference of settings, commands, metrics and 
 
 settings: reference
 
-check: deps-test ## the tests under the sanitizers, each header alone, and each fuzz target for FUZZ_SECONDS (ARGS="asan tsan headers fuzz" selects)
+check: deps-test ## test under the sanitizers, compile each header alone, and run each fuzz target for FUZZ_SECONDS (ARGS="asan tsan headers fuzz" selects)
 	@tools/check $(FUZZ_SECONDS) $(ARGS)
 
-check-style: deps-test $(QUICK)/build.ninja ## layout, mistakes and types of new files (CONTRIBUTING.md says which those are)
+check-style: deps-test $(QUICK)/build.ninja ## check the formatting, lint and types of new files (see CONTRIBUTING.md)
 	@tools/check-style $(QUICK)
 
-fmt: deps-test ## lay out new files
+fmt: deps-test ## format new files
 	@tools/check-style --fix
 
-screenshots: deps-test quick ## pictures of every view of the page, into build/screenshots
+screenshots: deps-test quick ## save a screenshot of every view of the page in build/screenshots
 	@tools/screenshots $(QUICK)/flexiconnect build/screenshots
 
-profile: deps-test ## count what runs often under load, for the release to be compiled by (cmake/release.profdata.tar.xz); some 10 minutes
+profile: deps-test ## record the profile that optimises the release (cmake/release.profdata.tar.xz); about 10 minutes
 	@tools/deps bench
 	@cmake --preset release -B build/profile -DFLEXI_PROFILE=make -DFLEXI_TESTS=OFF
 	@ninja -C build/profile flexiconnect
@@ -100,15 +100,15 @@ bench-programs: # what bench measures, in the release build
 	@$(MAKE) --no-print-directory $(BUILD)/build.ninja
 	@ninja -C $(BUILD) flexiconnect sqlite_commit_bench path rpc_bench go_calls grpcpp_path amqp_bench bcrypt_bench postgres_lookups mongo_insert_bench mail_bench
 
-bench: bench-programs ## measure, beside nginx, bare SQLite, grpc++, bare librabbitmq, crypt(3), pgbench and libmongoc, in one run
+bench: bench-programs ## benchmark against nginx, SQLite, grpc++, librabbitmq, crypt(3), pgbench and libmongoc in one run
 	@/usr/bin/python3 bench/run.py $(BUILD)
 
-test-containers: deps-test $(BUILD)/build.ninja ## make all images without a registry, start the stack on an engine of the tests' own, and test it (docs/deployment/containers.md)
+test-containers: deps-test $(BUILD)/build.ninja ## build the images without a registry, and test Compose and Swarm on a private Docker engine (docs/internals/test-suites.md)
 	@tools/deps containers
 	@ninja -C $(BUILD) flexiconnect rpc_call
 	@tools/test-containers $(BUILD) $(ARGS)
 
-clean: ## remove what was built (not ./flexiconnect-data)
+clean: ## remove the build folder (not ./flexiconnect-data)
 	rm -rf build
 
 include deploy/compose.mk

@@ -35,7 +35,7 @@ $(CONTAINER_TARGETS): export COMPOSE_DOCKER_CLI_BUILD := 1
 
 .PHONY: $(CONTAINER_TARGETS)
 
-secrets: ## make the secrets of deploy/compose.yaml that are missing, in deploy/secrets
+secrets: ## generate the missing secrets of deploy/compose.yaml in deploy/secrets
 	@deploy/make-secrets $(SECRETS)
 	@$(call with_journal,deploy/make-secrets $(SECRETS) journal)
 
@@ -43,31 +43,31 @@ images: ## build all images as flexiconnect/<service>:latest (REGISTRY=… TAG=�
 	@for image in $(OWN_IMAGES); do echo "$(IMAGES)/$$image:$(TAG)"; \
 	  docker build --file deploy/Dockerfile --target $$image --build-arg VERSION=$(TAG) --tag $(IMAGES)/$$image:$(TAG) . || exit 1; done
 
-up: secrets ## start everything in containers, with the images that are there, and wait until all is healthy (SHARED_JOURNAL=yes FLOWS=… with flows)
+up: secrets ## start the containers from existing images, and wait until they are healthy (for flows: SHARED_JOURNAL=yes FLOWS=…)
 	$(STACK_OF_CONTAINERS) up -d --no-build
 	@deploy/compose-wait $(WAIT) $(STACK_OF_CONTAINERS)
 
-up-build: images ## build the images, then up
+up-build: images ## build the images, then start the containers
 	@$(MAKE) --no-print-directory up
 
 down: ## stop and remove the containers; volumes stay (ARGS=-v removes them, too)
 	$(STACK_OF_CONTAINERS) down $(ARGS)
 
-service-build: ## build the image of SERVICE=… anew, and run it in place of the old one
+service-build: ## rebuild the image of SERVICE=…, and replace its container
 	$(if $(SERVICE),,$(error say SERVICE=…, e.g. make service-build SERVICE=logger-service))docker build --file deploy/Dockerfile --target $(patsubst caddy,micro-caddy,$(SERVICE)) \
 	  --build-arg VERSION=$(TAG) --tag $(IMAGES)/$(patsubst caddy,micro-caddy,$(SERVICE)):$(TAG) .
 	$(STACK_OF_CONTAINERS) up -d --no-build --no-deps $(patsubst micro-caddy,caddy,$(SERVICE))
 
-start: ## start the front end alone, on :80 (PORT= for another)
+start: ## start only the front end, on port 80 (or PORT=…)
 	docker run --detach --name flexiconnect-start --read-only --cap-drop ALL --security-opt no-new-privileges --publish $(PORT):80 \
 	  --env BROKER_URL=$(or $(BROKER_URL),http://localhost:8080) $(IMAGES)/front-end:$(TAG)
 	@echo "the page: http://localhost$(if $(filter 80,$(PORT)),,:$(PORT))"
 
-stop: ## stop the front end that start started
+stop: ## stop the front end that `make start` started
 	docker stop --time 15 flexiconnect-start
 	@docker rm flexiconnect-start >/dev/null
 
-logs: ## follow the containers' logs (SERVICE=… of one)
+logs: ## follow the logs of all containers, or of SERVICE=…
 	$(STACK_OF_CONTAINERS) logs --tail 100 --follow $(SERVICE)
 
 ps: ## list the containers

@@ -29,7 +29,7 @@ swarm-deploy: export PROXY_REPLICAS := $(PROXY_REPLICAS)
 
 .PHONY: swarm-init swarm-secrets swarm-deploy swarm-scale swarm-update swarm-rollback swarm-ls swarm-join-token swarm-stop swarm-rm swarm-leave
 
-swarm-init: ## make this machine a swarm's first manager, and the one that keeps the databases (ADDRESS=the one that other nodes reach)
+swarm-init: ## create a swarm with this machine as its manager and database node (ADDRESS=… is advertised to other nodes)
 	docker swarm init $(if $(ADDRESS),--advertise-addr $(ADDRESS))
 	docker node update --label-add flexiconnect.data=true "$$(docker info --format '{{.Swarm.NodeID}}')" >/dev/null
 	@echo "This node keeps the databases' volumes. Other nodes join with what make swarm-join-token prints."
@@ -37,23 +37,23 @@ swarm-init: ## make this machine a swarm's first manager, and the one that keeps
 swarm-join-token: ## print the command with which another machine joins (ROLE=worker, or manager)
 	@docker swarm join-token $(or $(ROLE),worker)
 
-swarm-secrets: ## make those of the stack's secrets that the swarm lacks, from the files in deploy/secrets (SECRETS= for another folder)
+swarm-secrets: ## create the stack's missing secrets from the files in deploy/secrets (or SECRETS=…)
 	@deploy/swarm-secrets $(STACK) $(SECRETS)
 	@$(call with_journal,deploy/swarm-secrets $(STACK) $(SECRETS) journal)
 
-swarm-deploy: swarm-secrets ## start the stack, or bring a running one to this file (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host SHARED_JOURNAL=yes), and wait until all runs
+swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host SHARED_JOURNAL=yes)
 	docker stack deploy --prune $(RESOLVE) $(foreach file,deploy/swarm.yml $(call with_journal,deploy/shared-journal/swarm.yml) $(FILES),--compose-file $(file)) $(STACK)
 	@deploy/swarm-wait $(STACK) $(WAIT)
 
-swarm-scale: ## let N=… tasks of SERVICE=… run, and wait until they do
+swarm-scale: ## scale SERVICE=… to N=… tasks, and wait until they run
 	$(call swarm_needs,SERVICE N,SERVICE=logger-service N=3)docker service scale $(STACK)_$(SERVICE)=$(N)
 
 # Forced, because the same tag may name another image by now.
-swarm-update: ## roll SERVICE=… to TAG=…, one task after the other; an image that does not get healthy is rolled back, and this fails
+swarm-update: ## update SERVICE=… to TAG=…, one task at a time; rolls back and fails if the image does not become healthy
 	$(call swarm_needs,SERVICE,SERVICE=broker-service TAG=2)docker service update $(RESOLVE_ONE) --force --detach --image $(IMAGES)/$(patsubst caddy,micro-caddy,$(SERVICE)):$(TAG) $(STACK)_$(SERVICE)
 	@deploy/swarm-wait $(STACK) $(WAIT) $(SERVICE)
 
-swarm-rollback: ## take SERVICE=… back to what it was before its last update
+swarm-rollback: ## roll back the last update of SERVICE=…
 	$(call swarm_needs,SERVICE,SERVICE=broker-service)docker service update --rollback --detach $(STACK)_$(SERVICE)
 	@deploy/swarm-wait $(STACK) $(WAIT) $(SERVICE) rollback
 
@@ -62,7 +62,7 @@ swarm-ls: ## list nodes, services and where their tasks run
 	@docker stack services $(STACK)
 	@docker stack ps --filter desired-state=running --format 'table {{.Name}}\t{{.Image}}\t{{.Node}}\t{{.CurrentState}}\t{{.Error}}' $(STACK)
 
-swarm-stop: ## let no task of SERVICE=… run, until swarm-scale or swarm-deploy
+swarm-stop: ## scale SERVICE=… to zero, until swarm-scale or swarm-deploy
 	$(call swarm_needs,SERVICE,SERVICE=mailhog)docker service scale $(STACK)_$(SERVICE)=0
 
 swarm-rm: ## remove the stack, and wait until its tasks have ended; volumes and secrets stay

@@ -15,7 +15,7 @@ namespace flexi::runtime {
 
 core::Result<void> notify(std::string_view state, const std::string& socket) {
   if (socket.empty()) return core::ok();
-  const auto failed = [&](int code) { return core::unavailable("can't tell NOTIFY_SOCKET=" + socket + ": " + std::strerror(code)); };
+  const auto failed = [&](int code) { return core::unavailable("can't write to NOTIFY_SOCKET=" + socket + ": " + std::strerror(code)); };
   sockaddr_un address{};
   if ((socket[0] != '/' && socket[0] != '@') || socket.size() >= sizeof address.sun_path) return failed(EINVAL);
   address.sun_family = AF_UNIX;

@@ -47,7 +47,7 @@ void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now
   };
   set("flexi_source_failing", "1 while a source cannot be read", row.state == State::failing);
   set("flexi_source_paused", "1 while a source is paused, or waits for a decision", row.state == State::paused || row.state == State::waiting);
-  set("flexi_source_lag_messages", "Messages that a source has not read yet, where its server tells", row.lag.value_or(0));
+  set("flexi_source_lag_messages", "Messages that a source has not read yet, if its server reports them", row.lag.value_or(0));
   set("flexi_source_retained_bytes", "Bytes of WAL that PostgreSQL keeps for a source's replication slot", row.retained_bytes.value_or(0));
   set("flexi_source_lag_bytes", "Bytes of files that a source has not read yet", row.lag ? 0 : row.total - std::min(row.done, row.total));
 }
