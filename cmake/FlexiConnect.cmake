@@ -25,7 +25,12 @@ endif()
 find_program(CCACHE ccache)
 if(CCACHE)
   # A precompiled header changes with every configure unless its time stamp is left out.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  set(compiler_environment CCACHE_SLOPPINESS=pch_defines,time_macros)
+  if(FLEXI_QUICK)
+    # For the first build: a cache miss runs no separate preprocessor, and the compiler's heap uses huge pages.
+    list(APPEND compiler_environment CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${compiler_environment} ${CCACHE})
 endif()
 string(REGEX MATCH "^[0-9]+" compiler_version ${CMAKE_CXX_COMPILER_VERSION})
 find_program(LLD ld.lld-${compiler_version})

@@ -5,7 +5,8 @@ if(FLEXI_QUICK)
   # … and what takes long to read.
   find_package(simdjson CONFIG REQUIRED)
   target_compile_definitions(flexi_core PRIVATE $<TARGET_PROPERTY:simdjson::simdjson,INTERFACE_COMPILE_DEFINITIONS>)
-  target_precompile_headers(flexi_core PRIVATE <simdjson.h> <boost/json.hpp> transport.hpp)
+  target_precompile_headers(flexi_core PRIVATE <simdjson.h> <boost/json.hpp> <filesystem> <fstream> <future> <list> <random> <set> transport.hpp
+                            dead_letters.hpp destination.hpp ledger.hpp log_store.hpp receipt.hpp shared_journal.hpp source.hpp timestamp.hpp user_store.hpp)
 endif()
 flexi_test(core_test SOURCES core_test.cpp LINKS flexi_core)
 if(TARGET core_test)
