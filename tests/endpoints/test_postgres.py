@@ -358,6 +358,31 @@ def test_client_certificate_and_channel_binding(server, tmp_path):
     copy_to_each(tmp_path, tries, "flexi-test-secret")
 
 
+@pytest.mark.parametrize(
+    ("mode", "authority", "query", "connects"),
+    [
+        ("verify-ca", None, "", False),
+        ("verify-ca", "other-ca.pem", "", False),
+        ("verify-ca", "ca.pem", "", True),
+        ("verify-ca", None, "?sslmode=prefer", True),
+        ("", "ca.pem", "?sslmode=verify-ca", True),
+        ("disable", None, "?channel_binding=require", True),
+    ],
+)
+def test_tls_variables_apply_unless_the_address_overrides_them(server, tmp_path, mode, authority, query, connects):
+    server.run("DROP TABLE IF EXISTS verified")
+    server.create("verified")
+    certificates = pathlib.Path(*column(server, "SHOW ssl_cert_file")).parent
+    variables = {"PGSSLMODE": mode} | ({"PGSSLROOTCERT": certificates / authority} if authority else {})
+    (tmp_path / "in").write_text("1\n")
+    with copying(tmp_path, "in", server.destination("verified") + query, settings=variables) as copy:
+        if connects:
+            copy.finish()
+        else:
+            eventually(lambda: "certificate verify failed" in copy.said(), "the certificate is refused")
+    assert column(server, "SELECT count(*) FROM verified") == [int(connects)]
+
+
 def test_invalid_text_in_a_database_without_an_encoding(server, tmp_path):
     """The source names the row and waits, and resumes once it is corrected."""
     server.run("CREATE DATABASE legacy ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")

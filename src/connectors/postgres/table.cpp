@@ -2,6 +2,7 @@
 #include "connectors/postgres/table.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "drivers/postgres/errors.hpp"
 #include "runtime/text/search_terms.hpp"
@@ -42,11 +43,23 @@ std::string meaning_of(const std::string& state, const std::map<std::string, std
   return {};
 }
 
+std::string environment_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value ? value : "";
+}
+
+/// PGSSLMODE applies to an address without the option, unless it would weaken the default: it may be meant for another server.
+std::string sslmode_of(const drivers::Endpoint& endpoint, const TableAddress::Tls& tls) {
+  const auto inherited = environment_variable("PGSSLMODE");
+  const bool is_given = std::ranges::any_of(endpoint.options, [](auto& option) { return option.first == "sslmode"; });
+  return is_given || inherited.empty() || inherited == "disable" || inherited == "allow" ? tls.sslmode : inherited;
+}
+
 }  // namespace
 
 void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
   v.field("sslmode", sslmode, "As in libpq; verify-full checks the server's certificate", {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
-  v.field("sslrootcert", sslrootcert, "CA certificates that verify the server; by default the system's");
+  v.field("sslrootcert", sslrootcert, "CA certificates that verify the server; by default PGSSLROOTCERT, or the system's");
   v.field("sslcert", sslcert, "The client certificate's file");
   v.field("sslkey", sslkey, "The file of the client's private key");
   v.field("channel_binding", channel_binding, "require: bind the SCRAM login to the TLS connection");
@@ -73,6 +86,8 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
   if (slash == 0 || endpoint.path.empty()) return endpoint.wrong("names no database: write postgres://user:password@host/database");
   if (const auto& binding = tls.channel_binding; !binding.empty() && binding != "disable" && binding != "prefer" && binding != "require")
     return endpoint.wrong("option channel_binding must be disable, prefer or require");
+  const auto sslmode = sslmode_of(endpoint, tls);
+  const auto sslrootcert = tls.sslrootcert.empty() ? environment_variable("PGSSLROOTCERT") : tls.sslrootcert;
   TableAddress address{.name = endpoint.name};
   for (auto& host : endpoint.hosts_or("localhost", kPort)) {
     const auto colon = host.rfind(':');
@@ -81,9 +96,9 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
     std::map<std::string, std::string> keywords{{"host", name}, {"port", host.substr(colon + 1)}, {"dbname", endpoint.path.substr(0, slash)}};
     if (!endpoint.user.empty()) keywords["user"] = endpoint.user;
     if (!endpoint.password.empty()) keywords["password"] = endpoint.password;
-    keywords["sslmode"] = tls.sslmode;
-    if (!tls.sslrootcert.empty()) keywords["sslrootcert"] = tls.sslrootcert;
-    else if (tls.sslmode.starts_with("verify")) keywords["sslrootcert"] = kCertificates;
+    keywords["sslmode"] = sslmode;
+    if (!sslrootcert.empty()) keywords["sslrootcert"] = sslrootcert;
+    else if (sslmode.starts_with("verify")) keywords["sslrootcert"] = kCertificates;
     if (!tls.sslcert.empty()) keywords["sslcert"] = tls.sslcert;
     if (!tls.sslkey.empty()) keywords["sslkey"] = tls.sslkey;
     if (!tls.channel_binding.empty()) keywords["channel_binding"] = tls.channel_binding;
