@@ -35,6 +35,15 @@ def test_json_keeps_its_meaning(server, tmp_path):
     assert server.run("SELECT list, two::text, doc, big::text FROM nested") == [([1, 2], "(1,x)", "[1]", "123456789012345678901234.5"), ([3], None, None, None)]
 
 
+def test_an_array_of_json_causes_a_warning_whose_remedy_keeps_it(server, tmp_path):
+    server.run("CREATE TABLE lists (id int PRIMARY KEY, v jsonb[]); CREATE TABLE copied_lists (LIKE lists INCLUDING ALL)")
+    server.run("INSERT INTO lists VALUES (1, ARRAY['[1,2]', '[3,4]']::jsonb[]), (2, '{{1,2},{3,4}}')")
+    assert "read a view that casts the column to text" in run_copy(tmp_path, server.source("lists"), "-", "--drain").said
+    server.run("CREATE VIEW lists_as_text AS SELECT id, v::text FROM lists")
+    assert "casts the column" not in run_copy(tmp_path, server.source("lists_as_text"), server.destination("copied_lists") + "?upsert=id", "--drain").said
+    assert server.run("SELECT v::text FROM copied_lists ORDER BY id") == [('{"[1, 2]","[3, 4]"}',), ("{{1,2},{3,4}}",)]
+
+
 @pytest.mark.parametrize("key", ["int PRIMARY KEY", "int GENERATED ALWAYS AS IDENTITY PRIMARY KEY"])
 def test_an_upsert_applies_a_new_export(server, tmp_path, key):
     server.run(f"DROP TABLE IF EXISTS customers; CREATE TABLE customers (id {key}, name text, message_id text, note text DEFAULT 'kept')")

@@ -53,6 +53,16 @@ std::string payload_warning(const Table& table, const SourceColumns& columns) {
   return {};
 }
 
+/// In a row's JSON, an element that is a JSON array looks like a further dimension.
+std::string json_array_warning(const Table& table, const SourceColumns& columns) {
+  if (table.find(columns.payload)) return {};
+  for (const auto& [name, column] : table.columns)
+    if (column.base_type == "json[]" || column.base_type == "jsonb[]")
+      return "its column " + quoted_name(name) + " is " + column.base_type +
+             ", so another table stores elements that are JSON arrays as a further dimension (to keep them, read a view that casts the column to text)";
+  return {};
+}
+
 }  // namespace
 
 Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted) {
@@ -61,6 +71,7 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
   if (outbox.warning_.empty()) outbox.warning_ = payload_warning(outbox.table_, columns);
+  if (outbox.warning_.empty()) outbox.warning_ = json_array_warning(outbox.table_, columns);
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
