@@ -23,8 +23,9 @@ function(flexi_install_program component prefix zsh_folder)
   set(doc ${prefix}share/doc/flexiconnect)
   install(TARGETS flexiconnect RUNTIME DESTINATION ${prefix}bin COMPONENT ${component})
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${doc} COMPONENT ${component})
+  # By extension, because a recipe that was run in the clone leaves its secret and its messages there.
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/examples DESTINATION ${doc} COMPONENT ${component}
-          PATTERN __pycache__ EXCLUDE PATTERN flexiconnect-data EXCLUDE)
+          FILES_MATCHING REGEX "[.](md|png|toml|py|cpp)$" PATTERN customers.csv REGEX "/(__pycache__|flexiconnect-data|logs)$" EXCLUDE)
   foreach(folder ${prefix}share/flexiconnect ${doc})  # the manual links to the second copy
     install(DIRECTORY ${CMAKE_SOURCE_DIR}/schemas DESTINATION ${folder} COMPONENT ${component}
             FILES_MATCHING PATTERN "*.proto" PATTERN "*.capnp" PATTERN "*.yaml" PATTERN "*.sql")

@@ -63,6 +63,18 @@ def test_install_and_uninstall(tmp_path):
     assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
 
 
+def test_what_a_recipe_leaves_in_the_clone_is_not_installed(tmp_path):
+    script = tmp_path / "install.cmake"
+    script.write_text((BINARY.parent / "cmake_install.cmake").read_text().replace(f'"{ROOT}/examples"', f'"{tmp_path}/examples"'))
+    examples = shutil.copytree(ROOT / "examples", tmp_path / "examples")
+    for name in ("github.secret", "events.jsonl", "added.md"):
+        (examples / "webhook-relay" / name).touch()
+    run("cmake", "-DCOMPONENT=local", f"-DCMAKE_INSTALL_PREFIX={tmp_path}/local", "-P", script)
+    installed = tmp_path / "local/share/doc/flexiconnect/examples"
+    assert files_in(installed / "webhook-relay") == {"README.md", "flexiconnect.toml", "added.md"}
+    assert files_in(installed / "csv-to-table") == {"README.md", "customers.csv"}
+
+
 def test_a_strict_umask_does_not_hide_the_installation_from_other_users(tmp_path):
     prefix = tmp_path / "local"
     run(ROOT / "tools/install", BINARY.parent, prefix, umask=0o077)
