@@ -163,7 +163,9 @@ def test_a_preview_does_not_suppress_the_copy(tmp_path):
 def test_says_that_correcting_a_file_repeats_its_good_rows(tmp_path):
     source = tmp_path / "in.csv"
     source.write_text("id,name\n1,Ada\n2,Grace,extra\n")
-    assert "correcting the file repeat what was written, so first remove the output" in run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    assert "a correction of the file, all rows are written again, so first remove the output" in run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    unchanged = run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    assert "the source has nothing new" in unchanged and "already copied" not in unchanged
     source.write_text("id,name\n1,Ada\n2,Grace\n")
     (tmp_path / "out.jsonl").unlink()
     assert "unchanged records are read again too" in run_copy(tmp_path, "in.csv", "out.jsonl", "--discard-failed").said

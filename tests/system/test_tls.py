@@ -118,7 +118,7 @@ def test_a_service_of_ones_own_is_called_over_tls(make_instance: typing.Callable
         assert json.loads(service.requests[0]["body"]) == {"a": 1} and service.requests[0]["headers"]["host"] == f"localhost:{service.port}"
         with wrong.client() as client:
             envelope(client.post("/handle", json={"action": "do", "do": {"a": 2}, "via": "http"}), 503)
-        assert "name who signed it in tls.ca_file" in wrong.log()
+        assert "put its issuer in tls.ca_file" in wrong.log()
         assert len(service.requests) == 1
     finally:
         service.close()

@@ -99,8 +99,8 @@ void CopyReport::advise(const Copied& copied) {
            " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed would send the old values. "
            "If you have corrected only the destination or its options, use --retry-failed");
   if (copied.failed > 0 && copied.can_reread)
-    notice("to parse the source again with other options, use --restart. Both that and correcting the file repeat what was written, "
-           "so first remove the output, or add ?upsert=COLUMN to a table");
+    notice("to parse the source again with other options, use --restart. After --restart or a correction of the file, all rows are written again, "
+           "so first remove the output, unless it is a table with ?upsert=COLUMN");
   if (copied.waiting > 0 || copied.has_unread) notice("interrupted: run the same command again to deliver the rest");
 }
 

@@ -27,7 +27,8 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
   else if (!addresses.source_path && !addresses.reads_stdin) observer.notice("resuming where the last run stopped" + kept);
 }
 
-void announce_nothing_new(const CopyAddresses& addresses, const CopyObserver& observer) {
+void announce_nothing_new(const Copied& copied, const CopyAddresses& addresses, const CopyObserver& observer) {
+  if (copied.waiting > 0 || copied.failed > 0) return observer.notice("the source has nothing new");
   std::string notice = "already copied: the source has nothing new";
   for (const auto& entry : addresses.action.to)
     if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " does not exist";
@@ -55,7 +56,7 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   FLEXI_TRY(auto outcome, run_copy(settings, request, addresses, *state, observer));
   auto& copied = outcome.copied;
   if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() && addresses.can_restart)
-    announce_nothing_new(addresses, observer);
+    announce_nothing_new(copied, addresses, observer);
   else if (copied.end == Copied::End::complete && copied.written == 0) announce_missing_outputs(addresses, observer);
   // `copy FILE - | head` starts at the top each time, and a mistyped name leaves nothing behind.
   const bool is_abandoned =

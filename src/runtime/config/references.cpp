@@ -22,7 +22,7 @@ Result<std::string> value_of_reference(const std::string& name) {
   if (name.empty() || !std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '_'; }))
     return core::invalid_argument("a reference is ${NAME} or ${file:PATH}; for a literal ${, write $${");
   const char* value = std::getenv(name.c_str());
-  if (!value || !*value) return core::invalid_argument("${" + name + "}: the environment variable " + name + " is not set");
+  if (!value || !*value) return core::invalid_argument("${" + name + "}: the environment variable " + name + (value ? " is empty" : " is not set"));
   return std::string(value);
 }
 

@@ -170,7 +170,7 @@ TEST_F(StreamTest, WhomNotToBelieveIsSaid) {
   const auto believes = tls(Tls::End::client, {.ca_file = mine_.certificate});
   EXPECT_EQ(echo({believes, "127.0.0.1"}), "");
   EXPECT_NE(echo({believes, "logger.example"}).find("hostname mismatch: the certificate is not for logger.example"), std::string::npos);
-  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = other_.certificate}), "localhost"}).find("name who signed it in tls.ca_file"), std::string::npos);
+  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = other_.certificate}), "localhost"}).find("put its issuer in tls.ca_file"), std::string::npos);
   EXPECT_EQ(echo({tls(Tls::End::client, {.ca_file = other_.certificate, .verify = false}), "logger.example"}), "");
 }
 

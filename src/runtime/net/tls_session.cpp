@@ -39,7 +39,7 @@ std::string advice(long verified, const std::string& name) {
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return ": name who signed it in tls.ca_file";
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return ": put its issuer in tls.ca_file or, if the connector has that option, in ?ca_file=";
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH: return ": the certificate is not for " + name;
     case X509_V_ERR_CERT_HAS_EXPIRED: return ": it must be renewed there";

@@ -103,6 +103,7 @@ Result<std::string> read_number(std::string_view cell, const CellOptions& option
     return core::invalid_argument(number ? "is ambiguous (add ?decimal=, or ?decimal=. to name the decimal separator)"
                                          : "is not a number (if the comma is its decimal separator, add ?decimal=,)");
   if (number) return std::move(*number);
+  if (options.decimal == "," && parse_number(cell, '.')) return core::invalid_argument("has a decimal point, but ?decimal=, expects a comma");
   if (cell.find_first_of("0123456789") != cell.npos || cell.size() > 20) return core::invalid_argument("is not a number");
   return core::invalid_argument("is not a number (to load it as NULL, add ?null=" + std::string(cell) + ")");
 }

@@ -32,7 +32,8 @@ TEST(CellValues, AnAmbiguousNumberIsRefused) {
   EXPECT_THAT(cell_number("1,234"), HasSubstr("ambiguous"));
   EXPECT_THAT(cell_number("1,50"), HasSubstr("?decimal=,"));
   EXPECT_THAT(cell_number("n/a"), HasSubstr("?null=n/a"));
-  for (const auto* cell : {"1.5", "0.123", "1.23.456", "1,2,3", "1e"}) EXPECT_EQ(cell_number(cell, ","), "is not a number") << cell;
+  for (const auto* cell : {"1.5", "0.123"}) EXPECT_EQ(cell_number(cell, ","), "has a decimal point, but ?decimal=, expects a comma") << cell;
+  for (const auto* cell : {"1.23.456", "1,2,3", "1e"}) EXPECT_EQ(cell_number(cell, ","), "is not a number") << cell;
 }
 
 TEST(CellValues, ADateNeedsItsOrderUnlessOnlyOneFits) {
