@@ -37,11 +37,12 @@ import time
 
 import conda_forge
 from go_programs import environment as go_environment
-from go_programs import go
+from go_programs import go, version_of
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised
 
 FERRETDB = "github.com/FerretDB/FerretDB@v1.24.2"
+MIN_GO = (1, 21)  # the first that fetches the newer toolchain which FerretDB requires
 BUILD_SECONDS = 600  # 75 from nothing, with everything to be fetched
 START_SECONDS = 60
 STOP_SECONDS = 20
@@ -68,9 +69,9 @@ def mongod():
 
 def why_not():
     """Why there can be no server here; none: there can, unless the build fails."""
-    if mongod() or go():
+    if mongod() or (go() and version_of(go()) >= MIN_GO):
         return None
-    return "not run: no MongoDB here (neither mongod nor go, which builds FerretDB; or set FLEXI_TEST_MONGO_URI)"
+    return "not run: no MongoDB here (install mongod, micromamba, or a Go newer than Debian 12's for FerretDB; or set FLEXI_TEST_MONGO_URI)"
 
 
 def cannot():
