@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test build quick run run-services test test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-test build quick run run-services test test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -44,12 +44,14 @@ test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with
 	@ninja -C $(QUICK)
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
 
-test-services: deps-test quick ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
-	@ninja -C $(QUICK) kafka_mock
+test-programs: deps-test quick # the program, and the peers that the Python tests start
+	@ninja -C $(QUICK) kafka_mock rpc_call grpc_test_server grpc_test_client grpcpp_peer
+
+test-services: test-programs ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
 	@tools/deps services
 	@tools/test-services $(QUICK)/flexiconnect $(ARGS)
 
-soak: deps-test quick ## test 20 s outages, repeated kills, and random faults for MINUTES; SEED repeats a run
+soak: test-programs ## test 20 s outages, repeated kills, and random faults for MINUTES; SEED repeats a run
 	@FLEXI_SOAK_MINUTES=$(MINUTES) FLEXI_SOAK_SEED=$(SEED) tools/soak $(QUICK)/flexiconnect $(ARGS)
 
 test-all: ## build the release and the benchmarks, run every test suite, and list what was skipped
@@ -69,7 +71,7 @@ release: deb ## write the Debian package, a relocatable archive and their checks
 	@cp "$$(ls -t $(BUILD)/flexiconnect_*.deb | head -1)" $(BUILD)/dist
 	@cd $(BUILD)/dist && sha256sum flexiconnect* | tee SHA256SUMS
 
-matrix: deps-test quick ## regenerate docs/reference/matrix.md from its test
+matrix: test-programs ## regenerate docs/reference/matrix.md from its test
 	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system/test_matrix.py -q -p no:cacheprovider
 
 reference: quick ## regenerate the reference of settings, commands, metrics and connector options

@@ -17,6 +17,8 @@ foreach(target grpc_test_server grpc_test_client)
 endforeach()
 
 # grpc++ is a peer, not a part: where it isn't installed its tests say so.
+# `make test` and `make bench` may install it after `make run` or `make build` has configured the folder, so its arrival reconfigures.
+file(GLOB grpcpp_installed CONFIGURE_DEPENDS /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/cmake/grpc/gRPCConfig.cmake)
 find_package(gRPC CONFIG QUIET)
 if(gRPC_FOUND)
   set(grpcpp ${CMAKE_BINARY_DIR}/generated/flexi_grpcpp_schemas)
