@@ -8,7 +8,7 @@ import time
 import httpx
 import pytest
 from shared_flow import SharedFlow
-from stack import DATABASES, EVERYTHING, PARTS, docker
+from stack import DATABASES, EVERYTHING, PARTS, Stack, docker
 from waiting import eventually
 
 OWN = [service for service, _ in PARTS.values()] + ["caddy"]
@@ -138,6 +138,13 @@ def test_data_outlives_down(stack, broker):
     stack.make("up")
     assert len(stored(broker, name)) == 1
     assert broker.post("/handle", json={"action": "auth", "auth": EXAMPLE}).status_code == 202
+
+
+def test_down_ignores_the_arguments_of_the_test_run(tmp_path, monkeypatch):
+    monkeypatch.setenv("ARGS", "asan")
+    monkeypatch.setenv("MAKEFLAGS", " -- ARGS=asan")
+    assert Stack(tmp_path).make("-n", "down").split()[-1] == "down"
+    assert Stack(tmp_path).make("-n", "down", "ARGS=-v").split()[-2:] == ["down", "-v"]
 
 
 def test_service_build_replaces_one(stack):
