@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 
 namespace {
@@ -63,6 +64,20 @@ ConfigSources sources_of(std::string_view input) {
   return sources;
 }
 
+bool has_secret(const std::string& value) { return value.find("://") != value.npos && mask_secrets(value) != value; }
+
+/// The defaults, plus the settings that contain a secret: those are printed only as comments, and the user supplies them again.
+Everything secrets_of(const Everything& read) {
+  Everything kept;
+  kept.secret = read.secret;
+  if (has_secret(read.text)) kept.text = read.text;
+  if (std::any_of(read.list.begin(), read.list.end(), has_secret)) kept.list = read.list;
+  if (has_secret(read.inner.url)) kept.inner.url = read.inner.url;
+  for (auto& [name, section] : read.named)
+    if (has_secret(section.url)) kept.named[name].url = section.url;
+  return kept;
+}
+
 }  // namespace
 
 // Every problem has a place and words; what is read without one is printed as TOML that is read as the same again.
@@ -76,8 +91,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto printed = print_config(describe(read));
   (void)list_settings(describe(read));
   if (!problems.empty()) return 0;
-  Everything again;
-  again.secret = read.secret;  // no secret is printed: it comes from where it came from before
+  auto again = secrets_of(read);
   ConfigSources file;
   file.toml = printed;
   if (!read_config(describe(again), file).empty() || print_config(describe(again)) != printed) {
