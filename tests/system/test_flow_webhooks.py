@@ -63,7 +63,7 @@ def test_a_destination_that_times_out_is_failing(serve, make_webhook):
     server = serve(erp(make_webhook("silence"), timeout="200ms"))
     message = server.send({})
     expect_destination(server, state="failing", pending=1)
-    assert failures(server, message)[0]["duration_ms"] >= 190
+    assert until(lambda: failures(server, message), "the attempt is stored")[0]["duration_ms"] >= 190
 
 
 @pytest.mark.parametrize("after", ["120", "9" * 20])
