@@ -193,6 +193,13 @@ def test_a_sequence_that_can_skip_rows_is_reported(server, tmp_path, option, sta
     assert said in run_copy(tmp_path, server.source(table), "-", "--drain", status=status).said
 
 
+def test_every_warning_about_a_table_is_reported(server, tmp_path):
+    server.run("CREATE TABLE risky (id int GENERATED ALWAYS AS IDENTITY (CACHE 20 CYCLE), a jsonb[], b json[])")
+    said = run_copy(tmp_path, server.source("risky") + "?payload=body", "-", "--drain").said
+    for warning in (" CACHE 1", " NO CYCLE", 'no column "body"', '"a" is jsonb[]', '"b" is json[]'):
+        assert warning in said
+
+
 def test_a_table_with_a_payload_column_is_replicated_with_payload_none(server, tmp_path):
     server.run("CREATE TABLE notices (id int PRIMARY KEY, topic text, payload jsonb); CREATE TABLE replica (LIKE notices INCLUDING ALL)")
     server.run("""INSERT INTO notices VALUES (1, 'a', '{"id":77}'), (2, 'b', '{"id":77}')""")

@@ -54,13 +54,15 @@ std::string payload_warning(const Table& table, const SourceColumns& columns) {
 }
 
 /// In a row's JSON, an element that is a JSON array looks like a further dimension.
-std::string json_array_warning(const Table& table, const SourceColumns& columns) {
+std::vector<std::string> json_array_warnings(const Table& table, const SourceColumns& columns) {
   if (table.find(columns.payload)) return {};
+  std::vector<std::string> warnings;
   for (const auto& [name, column] : table.columns)
     if (column.base_type == "json[]" || column.base_type == "jsonb[]")
-      return "its column " + quoted_name(name) + " is " + column.base_type +
-             ", so another table stores elements that are JSON arrays as a further dimension (to keep them, read a view that casts the column to text)";
-  return {};
+      warnings.push_back(
+          "its column " + quoted_name(name) + " is " + column.base_type +
+          ", so another table stores elements that are JSON arrays as a further dimension (to keep them, read a view that casts the column to text)");
+  return warnings;
 }
 
 }  // namespace
@@ -70,8 +72,8 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
-  if (outbox.warning_.empty()) outbox.warning_ = payload_warning(outbox.table_, columns);
-  if (outbox.warning_.empty()) outbox.warning_ = json_array_warning(outbox.table_, columns);
+  if (auto warning = payload_warning(outbox.table_, columns); !warning.empty()) outbox.warnings_.push_back(std::move(warning));
+  for (auto& warning : json_array_warnings(outbox.table_, columns)) outbox.warnings_.push_back(std::move(warning));
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
@@ -106,8 +108,8 @@ Result<void> Outbox::check_sequence() {
   if (found.size() == 0) return core::ok();
   if (found.integer(0, 0) != 0) return unsuitable_cursor("has a descending sequence");
   const auto alter = ". To fix it: ALTER SEQUENCE " + std::string(found.text(0, 3));
-  if (found.integer(0, 1) != 0) warning_ = "its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1";
-  else if (found.integer(0, 2) != 0) warning_ = "its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE";
+  if (found.integer(0, 1) != 0) warnings_.push_back("its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1");
+  if (found.integer(0, 2) != 0) warnings_.push_back("its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE");
   return core::ok();
 }
 

@@ -34,8 +34,8 @@ class Outbox {
 
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
-  /// Why rows or columns may be left out. Empty: none will be.
-  const std::string& warning() const { return warning_; }
+  /// Why rows or columns may be left out or changed. Empty: none will be.
+  const std::vector<std::string>& warnings() const { return warnings_; }
   core::Result<State> state();
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
@@ -64,7 +64,8 @@ class Outbox {
   const TableAddress* address_;
   Table table_;
   std::string cursor_, select_, sequence_;  ///< SQL fragments
-  std::string cursor_name_, warning_;
+  std::string cursor_name_;
+  std::vector<std::string> warnings_;
   bool binary_ = false, calls_functions_ = false;
 };
 

@@ -216,7 +216,9 @@ class TableSource final : public core::Source {
   Result<std::string> probe() override {
     const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
     FLEXI_TRY(const auto outbox, Outbox::open(address_, options_.columns, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
-    return outbox.warning().empty() ? "" : "but " + outbox.warning();
+    std::string caveats;
+    for (const auto& warning : outbox.warnings()) caveats += (caveats.empty() ? "but " : "; and ") + warning;
+    return caveats;
   }
 
  private:
@@ -224,7 +226,7 @@ class TableSource final : public core::Source {
     FLEXI_TRY(auto outbox, Outbox::open(address_, options_.columns, [&intake] { return intake.stopping(); }));
     FLEXI_TRY(outbox.listen(options_.listen.empty() ? address_.plain : options_.listen));
     intake.report_connected();
-    if (!outbox.warning().empty()) intake.report_notice("warning: " + address_.name + ": " + outbox.warning());
+    for (const auto& warning : outbox.warnings()) intake.report_notice("warning: " + address_.name + ": " + warning);
     return TableReader(outbox, intake, progress, options_.poll).run();
   }
 
