@@ -38,6 +38,12 @@ SLOW = (
 )
 
 
+def pytest_configure():
+    """A make that a test starts must not inherit the flags of the make that runs the tests."""
+    for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL"):
+        os.environ.pop(name, None)
+
+
 def pytest_itemcollected(item):
     if item.nodeid.startswith(SLOW) or item.get_closest_marker("browser"):
         item.add_marker(pytest.mark.slow)
