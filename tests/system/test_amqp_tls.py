@@ -2,6 +2,7 @@
 """RabbitMQ over TLS (amqps://): whose certificates are believed, and a connection that is cut within a record."""
 
 import random
+import shutil
 
 import pytest
 from amqp_support import Foreign, ready, settings, stored
@@ -45,6 +46,15 @@ def test_a_certificate_that_is_not_to_be_believed_is_named(make_instance, vhost,
         assert client.get("/readyz").status_code == 503
         envelope(post_log(client, "tls", unique, via="amqp", ack="stored"), 503)
     assert why in instance.log()
+
+
+def test_a_changed_system_ca_bundle_applies_at_the_next_reconnect(make_instance, vhost, unique, tmp_path):
+    bundle = tmp_path / "bundle.pem"
+    shutil.copyfile(vhost.server.tls("other-ca.pem"), bundle)
+    instance = make_instance(settings=tls(vhost, ca=None, SSL_CERT_FILE=str(bundle))).start()
+    eventually(lambda: "self-signed certificate in certificate chain" in instance.log(), "the server is not trusted", 30)
+    shutil.copyfile(vhost.server.tls("ca.pem"), tmp_path / "next.pem").replace(bundle)
+    send(ready(instance), unique)
 
 
 def test_without_verification_any_certificate_does(make_instance, vhost, unique):

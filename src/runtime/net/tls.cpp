@@ -12,6 +12,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "runtime/net/system_trust.hpp"
 #include "runtime/text/base64.hpp"
 
 namespace flexi::runtime::net {
@@ -134,7 +135,7 @@ Tls::Context Tls::load(runtime::Problems& problems) const {
     if (problems.empty()) use_key(problems, raw, files_);
   }
   if (!files_.ca_file.empty()) use_authorities(problems, raw, end_, files_.ca_file);
-  else if (end_ == End::client) SSL_CTX_set_default_verify_paths(raw);
+  else if (end_ == End::client) SSL_CTX_set1_cert_store(raw, system_trust_store().get());
   ERR_clear_error();
   return context;
 }
