@@ -163,6 +163,7 @@ def test_the_commands_do_what_the_page_does(page, own, unique, tmp_path, name): 
     page.type("payload", json.dumps({"name": unique, "data": "by gRPC"}))
     page.type("key", "")
     eventually(lambda: "by gRPC" in command(page, name), "the command follows the form")
+    assert {"curl": "/log-gRPC", "grpcurl": "x-flexi-ack: stored", "flexiconnect": "--ack stored"}[name] in command(page, name)
     run(command(page, name), tmp_path)
     with own.client() as client:
         entries = client.get("/logs", params={"name": unique}).json()["data"]

@@ -28,7 +28,9 @@ function grpcurl(choice, grpc) {
   const address = quote(grpc.replace(/^grpcs?:\/\//, ""));
   const header = (name, value) => value && `-H ${quote(`${name}: ${value}`)}`;
   if (preset === "broker") return `${start} ${address} grpc.health.v1.Health/Check`;
-  if (preset === "grpc") return lines(start, header("idempotency-key", key), `-d ${quote(`{"logEntry":${compact(payload)}}`)}`, `${address} logs.LogService/WriteLog`);
+  if (preset === "grpc")
+    return lines(start, header("x-flexi-ack", "stored"), header("idempotency-key", key), `-d ${quote(`{"logEntry":${compact(payload)}}`)}`,
+      `${address} logs.LogService/WriteLog`);
   return lines(start, header("x-flexi-via", via), header("x-flexi-ack", ack), header("idempotency-key", key), `-d ${quote(handleRequest(choice))}`,
     `${address} flexiconnect.v1.Broker/Handle`);
 }
