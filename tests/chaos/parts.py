@@ -22,7 +22,8 @@ ANY_PORT = "127.0.0.1:0"
 
 
 class Part:
-    """One process of one role. Others reach it through its gate, which stays where it is when the process dies."""
+    """One process of one role. Others reach it through its gate, which stays where it is when the process dies.
+    The gate then refuses connections, as the port does: one that is accepted and reset would use up a message's attempts."""
 
     def __init__(self, role, folder, settings, name=None):
         self.role = role
@@ -67,6 +68,7 @@ class Part:
             pytest.fail(f"{self.role} did not get ready\n{self.log()}")
         self.url = line.split(" is ready at ", 1)[1].split()[0].rstrip("/")
         self.gate.target = ("127.0.0.1", int(self.url.rsplit(":", 1)[1]))
+        self.gate.listen()
         return self
 
     def client(self):
@@ -77,6 +79,7 @@ class Part:
 
     def kill(self):
         """kill -9."""
+        self.gate.stop_listening()
         self.process.kill()
         self.process.wait()
 
@@ -87,6 +90,7 @@ class Part:
         except subprocess.TimeoutExpired:
             self.kill()
             pytest.fail(f"{self.role} did not stop within {STOP_SECONDS} s\n{self.log()}")
+        self.gate.stop_listening()
         assert code == 0, f"{self.role} ended with {code}\n{self.log()}"
 
     def close(self):

@@ -73,12 +73,10 @@ def test_the_connection_to_the_logger_is_cut_in_the_middle_of_a_request(system, 
 
 def test_the_logger_is_down_while_messages_arrive(system):
     system.logger.terminate()
-    system.logger.gate.refuse()  # as its port does: else each message has so many attempts, and a slow machine uses them up
     with Load(system.broker) as load:
         load.wait_for(300)
     assert set(load.answers) == {202}, load.refusals[:3]
     system.logger.start()
-    system.logger.gate.heal()
     system.check(load)
 
 
@@ -89,7 +87,6 @@ def test_an_outage_longer_than_all_attempts_makes_no_dead_letter(make_system, re
     url = request.getfixturevalue("vhost").url if over == "rabbitmq" else None
     system = make_system(amqp_url=url, queue_settings=few, listener_settings=few)
     system.logger.terminate()
-    system.logger.gate.refuse()
     with Load(system.broker) as load:
         load.wait_for(100)
     assert set(load.answers) == {202}, load.refusals[:3]
@@ -97,7 +94,6 @@ def test_an_outage_longer_than_all_attempts_makes_no_dead_letter(make_system, re
     eventually(lambda: retrying.metric(name) > 10 * len(load.accepted), "each has failed many times", seconds=120)
     assert system.dead_letters() == []
     system.logger.start()
-    system.logger.gate.heal()
     system.check(load)
 
 

@@ -88,12 +88,10 @@ def test_a_consumer_slower_than_its_producer(system):
 def test_a_full_queue_refuses_and_recovers(make_system):
     system = make_system(queue_settings={"FLEXI_QUEUE_MAX_MESSAGES": 200})
     system.logger.terminate()
-    system.logger.gate.refuse()
     with Load(system.broker) as load:
         eventually(lambda: load.answers[429] >= 20, "the queue is full")
         assert len(load.accepted) <= 200
         system.logger.start()
-        system.logger.gate.heal()
         load.wait_for(100)
     assert set(load.answers) == {202, 429}
     system.check(load)

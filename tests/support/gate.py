@@ -66,6 +66,13 @@ class Gate:
     def refuse(self):
         self._do(self._refuse())
 
+    def stop_listening(self):
+        """New connections are refused; open ones and the rules stay."""
+        self._do(self._stop_listening())
+
+    def listen(self):
+        self._do(self._listen())
+
     def freeze(self, *directions):
         self._do(self._set(_frozen=frozenset(directions or ("up", "down"))))
 
@@ -103,13 +110,16 @@ class Gate:
         self.port = self._server.sockets[0].getsockname()[1]
 
     async def _refuse(self):
+        await self._stop_listening()
+        await self._cut()
+
+    async def _stop_listening(self):
         self._server.close()
         if not self._kept:
             # Another test's server would get the port, and answer.
             self._kept = socket.socket(socket.AF_INET6 if ":" in self.host else socket.AF_INET)
             self._kept.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             self._kept.bind((self.host, self.port))
-        await self._cut()
 
     def _let_go(self):
         if self._kept:
@@ -119,6 +129,9 @@ class Gate:
     async def _heal(self):
         self._reset_rules()
         self._changed.set()
+        await self._listen()
+
+    async def _listen(self):
         if not self._server.is_serving():
             await self._open()
 
