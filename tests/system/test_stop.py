@@ -2,6 +2,7 @@
 """SIGTERM and SIGINT: while somebody reads the live log, and while requests do not end."""
 
 import pathlib
+import re
 import signal
 import socket
 import time
@@ -143,4 +144,5 @@ def test_a_kill_leaves_no_shared_memory_behind(make_instance):
     instance = make_instance().start()
     assert pathlib.Path("/dev/shm").is_dir()
     instance.kill()
-    assert not list(pathlib.Path("/dev/shm").glob(f"*{instance.process.pid}*")), "MongoDB's driver makes some when it is loaded"
+    left = [file for file in pathlib.Path("/dev/shm").iterdir() if str(instance.process.pid) in re.findall(r"\d+", file.name)]
+    assert not left, "MongoDB's driver makes some when it is loaded"
