@@ -174,7 +174,8 @@ class GrpcFixture final : public NetworkFixture<grpc::GrpcSettings> {
   std::size_t longest_data() override { return static_cast<std::size_t>(settings_.grpc.max_message_bytes) - 3 - 4; }
   std::string flood() override {
     std::string out;
-    if (flooded_ == 0) out = std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") + std::string("\0\0\0\4\0\0\0\0\0", 9);
+    // Our SETTINGS, and the acknowledgement of the server's, without which it closes the connection after settings_timeout.
+    if (flooded_ == 0) out = std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") + std::string("\0\0\0\4\0\0\0\0\0", 9) + std::string("\0\0\0\4\1\0\0\0\0", 9);
     // HEADERS that end a stream: :method POST, :scheme http, :path / and an :authority, by HPACK's static table, and the content type of
     // gRPC. No method has that path, so the answer is headers alone, which no flow control holds back.
     const auto id = 2 * flooded_++ + 1;
