@@ -135,6 +135,7 @@ def test_between_the_replay_and_the_acknowledgement(start, vhost, acks):
     system = start("amqp_settings", FLEXI_AMQP_MAX_ATTEMPTS=1)
     load = Load(system.broker)
     system.logger.terminate()
+    system.logger.gate.listen()  # a connection that breaks counts as an attempt; a refused one does not
     send(load, "m1")
     eventually(system.dead_letters, "it is a dead letter")
     system.logger.start()
