@@ -19,6 +19,7 @@ struct DeadLetter {
   Timestamp accepted_at{};
   Timestamp dead_at{};
   bool is_request = false;  ///< it never became a message of its action: `payload` is the whole request, as `POST /handle` takes it
+  std::string answer{};     ///< Error::answer of the last attempt
 };
 
 struct DeadLetterPage {

@@ -55,6 +55,7 @@ bool is_transient(ErrorKind kind) {
 }
 
 bool is_untaken(const Error& error) {
+  if (error.outage) return true;
   if (error.kind == ErrorKind::deadline_exceeded) return error.declined;  // else nobody knows what takes so long
   return (error.sent == Sent::no || error.declined) && (error.kind == ErrorKind::unavailable || error.kind == ErrorKind::overloaded);
 }

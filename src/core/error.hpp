@@ -50,8 +50,12 @@ struct Error {
   /// With Sent::maybe: the peer takes no message id, so the same again would be another message to it. Whatever its action allows, it is
   /// neither repeated nor sent another way; only a queue, which is at least once, tries again.
   bool unrepeatable = false;
+  /// Every recent attempt at this service ended in a lost connection or a 502, so a queue does not count this one. Carried by no transport.
+  bool outage = false;
   int status = 0;     ///< the HTTP status that a webhook answered; `detail` is then the start of its body. 0: there was none
   std::string way{};  ///< the last way that was tried, as Reply::way; empty: none was. Set by the broker
+  std::string answer{};  ///< the body of a custom service's error response, as JSON; empty: it said no more than `message`
+  std::string id{};      ///< as Reply::id
 };
 
 // One maker per kind keeps the places that fail short: `return core::not_found("no such mail");`

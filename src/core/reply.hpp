@@ -33,6 +33,8 @@ struct Reply {
   std::string way{};            ///< how it went, e.g. "inproc", "amqp"; set by the broker
   std::string remarks{};        ///< what may be a mistake though all was done: "no value for nmae"; printable ASCII
   std::unique_ptr<EventStream> events{};  ///< set by tailing actions only
+  std::string extra{};          ///< a JSON object with the other members of a custom service's envelope; empty: there are none
+  std::string id{};             ///< the message's id if it was scoped to its caller after the ingress; empty: the request's
 };
 
 }  // namespace flexi::core
