@@ -30,6 +30,10 @@ struct Connector {
   enum class Placement { any, group, host };
   Placement placement = Placement::any;
   bool can_peek = false;  ///< its source honours Endpoint::peek, or changes nothing anyway
+  /// Whether this valid source reads a database's changes. Null: none does.
+  bool (*reads_changes)(const drivers::Endpoint& from) = nullptr;
+  /// Whether this valid source listens for other machines and asks them for no credential. Null: none does.
+  bool (*is_open)(const drivers::Endpoint& from) = nullptr;
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.
   std::string_view summary{}, example{}, guarantees{};

@@ -42,7 +42,8 @@ struct CallContext {
 
   Clock::time_point deadline = Clock::time_point::max();
   TraceContext trace{};
-  std::string caller{};  ///< who calls: empty for an anonymous caller, "admin" for the administrator's token
+  /// The verified caller: empty (anonymous), "admin", "user:<id>:<percent-encoded e-mail>", "key:<name>", "hook" or "service".
+  std::string caller{};
   /// The address of who asked first, as text without a port; empty: nobody knows. Set and carried for logins alone.
   std::string client{};
   /// What an Authorization header of `Bearer …` holds where it is not the administrator's token: not checked yet, and carried nowhere.
@@ -51,6 +52,7 @@ struct CallContext {
   /// Transports carry it as it is; at most kMaxHopsBytes.
   std::string hops{};
   bool from_this_machine = false;  ///< set at admission, and carried by no transport
+  bool preauthorized = false;      ///< likewise: a configured hook accepted it, or one of our own processes sent it
 
   static constexpr std::size_t kMaxBearerBytes = 4096;
   static constexpr std::size_t kMaxHopsBytes = 1024;

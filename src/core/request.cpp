@@ -20,7 +20,7 @@ std::optional<Ack> ack_from(std::string_view name) {
 bool is_administrative(std::string_view action) {
   const auto dot = action.find('.');
   if (dot == action.npos) return false;
-  constexpr std::string_view kSubjects[] = {"logs", "mails", "users", "dlq", "receipts", "ledger", "system", "lab", "backlogs", "sources", "flows"};
+  constexpr std::string_view kSubjects[] = {"logs", "mails", "users", "keys", "dlq", "receipts", "ledger", "system", "lab", "backlogs", "sources", "flows"};
   return std::find(std::begin(kSubjects), std::end(kSubjects), action.substr(0, dot)) != std::end(kSubjects);
 }
 

@@ -45,6 +45,7 @@ struct Ingress {
   /// Both handlers ask whose token CallContext::bearer is before they administer: then a login's token may be tried there.
   bool login_tokens = false;
   std::span<const std::string> added{};  ///< what `services` own beyond the contract's actions; outlives every server
+  bool production = false;               ///< no request is answered without the handlers, which check its caller
 };
 
 }  // namespace flexi::drivers::wire
