@@ -40,7 +40,6 @@ run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, Rab
 	@exec tools/run-services $(QUICK)/flexiconnect $(ARGS)
 
 test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with SLOW=yes also the slow ones; the last line counts them
-	@tools/check-style $(QUICK) || [ $$? = 3 ]  # 3: not all could be looked at, and it says why
 	@ninja -C $(QUICK)
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
 
@@ -82,11 +81,11 @@ settings: reference
 check: deps-test ## test under the sanitizers, compile each header alone, and run each fuzz target for FUZZ_SECONDS (ARGS="asan tsan headers fuzz" selects)
 	@tools/check $(FUZZ_SECONDS) $(ARGS)
 
-check-style: deps-test $(QUICK)/build.ninja ## check the formatting, lint and types of new files (see CONTRIBUTING.md)
-	@tools/check-style $(QUICK)
+check-style: deps-test $(QUICK)/build.ninja ## check the formatting, lint and types of new files (ARGS selects files or folders)
+	@tools/check-style --build $(QUICK) $(ARGS)
 
 fmt: deps-test ## format new files
-	@tools/check-style --fix
+	@tools/check-style --fix $(ARGS)
 
 screenshots: deps-test quick ## save a screenshot of every view of the page in build/screenshots
 	@tools/screenshots $(QUICK)/flexiconnect build/screenshots

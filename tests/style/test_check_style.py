@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOOL = ("tools/check-style", "tests/support/pypi.py", ".clang-format", ".clang-tidy", ".ruff.toml")
+TOOL = ("tools/check-style", "tools/check_cache.py", "tests/support/pypi.py", ".clang-format", ".clang-tidy", ".ruff.toml")
 FAULTS = {
     "src/core/{}.cpp": "int  twice(int x) {\n      return x+x; }\n",
     "src/core/{}_swap.cpp": "#include <string>\nstd::size_t f(std::string a) { std::string b = std::move(a); return a.size() + b.size(); }\n",
@@ -52,7 +52,8 @@ class Tree:
         subprocess.run(["git", *arguments], cwd=self.root, check=True)
 
     def check(self, *arguments):
-        done = subprocess.run([self.root / "tools/check-style", *arguments, "--since", "HEAD"], capture_output=True, text=True, timeout=600)
+        command = [self.root / "tools/check-style", *arguments, "--build", "build/some", "--since", "HEAD"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=600)
         assert not done.stderr
         return done.returncode, done.stdout
 
@@ -63,9 +64,9 @@ def tree(tmp_path):
 
 
 def test_names_the_faults_of_new_files_alone(tree):
-    assert tree.check("build/some") == (0, "style: 0 new files, nothing found\n")
+    assert tree.check() == (0, "style: 0 new files, nothing found\n")
     tree.write_faults("new")
-    status, said = tree.check("build/some")
+    status, said = tree.check()
     assert status == 1
     for fault in (
         "src/core/new.cpp:1: not laid out",
@@ -82,20 +83,44 @@ def test_names_the_faults_of_new_files_alone(tree):
 def test_a_file_that_moved_is_old(tree):
     for path in FAULTS:
         (tree.root / path.format("old")).rename(tree.root / path.format("moved"))
-    assert tree.check("build/some") == (0, "style: 0 new files, nothing found\n")
+    assert tree.check() == (0, "style: 0 new files, nothing found\n")
 
 
 def test_fixes_the_layout_of_new_files_alone(tree):
     tree.write_faults("new")
     assert tree.check("--fix")[0] == 0
     assert (tree.root / "src/core/new.cpp").read_text() == "int twice(int x) { return x + x; }\n"
-    assert "not laid out" not in tree.check("build/some")[1]
+    assert "not laid out" not in tree.check()[1]
     for path, text in FAULTS.items():
         assert (tree.root / path.format("old")).read_text() == text
 
 
 def test_says_where_new_files_cannot_be_told_from_old_ones(tree):
     shutil.rmtree(tree.root / ".git")
-    status, said = tree.check("build/some")
+    status, said = tree.check()
     assert status == 3
     assert said.startswith("style: not checked, ") and "clone" in said
+
+
+def test_checks_only_the_named_files_and_folders(tree):
+    tree.write_faults("new")
+    status, said = tree.check(tree.root / "src/core/new.cpp", tree.root / "src/core/old.cpp", tree.root / "web")
+    assert status == 1
+    assert {line.partition(":")[0] for line in said.splitlines()} == {"src/core/new.cpp", "web/app/new.js", "style"}
+
+
+def test_a_file_is_linted_again_when_an_indirect_include_changes(tree, monkeypatch):
+    monkeypatch.delenv("CI", raising=False)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tree.root / "build/cache"))
+    core = tree.root / "src/core"
+    (core / "inner.hpp").write_text("using Number = double;\n")
+    (core / "outer.hpp").write_text('#include "inner.hpp"\n')
+    (core / "half.cpp").write_text('#include "outer.hpp"\ndouble half(Number x) { return 1.0 * (x / 2); }\n')
+    assert tree.check(core / "half.cpp")[0] == 0
+    [record] = tree.root.glob("build/cache/*/passed/*")
+    recorded = record.stat().st_mtime_ns
+    assert tree.check(core / "half.cpp")[0] == 0
+    assert record.stat().st_mtime_ns == recorded
+    (core / "inner.hpp").write_text("using Number = int;\n")
+    for _ in range(2):
+        assert "bugprone-integer-division" in tree.check(core / "half.cpp")[1]
