@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Packs and unpacks the working folders of journal_samples.py, with dumps of their PostgreSQL databases.
+
+Each intent in a file's journal starts with a hash of that file's device, inode and birth time, which unpack() rewrites. Sources find their position by content."""
+
+import base64
+import ctypes
+import re
+import subprocess
+import tarfile
+
+from relocation import identity_of
+
+
+def pack(folder, archive):
+    with tarfile.open(archive, "w:xz") as packed:
+        for pattern in ("*.in", "*.out", "*.sql", ".*.flexiconnect*", "data"):
+            for path in sorted(folder.glob(pattern)):
+                packed.add(path, path.name)
+
+
+def fingerprint(text):
+    xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    xxh3.restype, xxh3.argtypes = ctypes.c_uint64, (ctypes.c_char_p, ctypes.c_size_t)
+    return xxh3(text.encode(), len(text))
+
+
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def unpack(archive, folder):
+    with tarfile.open(archive) as packed:
+        packed.extractall(folder)
+    for journal in folder.glob(".*.flexiconnect"):
+        file = varint(fingerprint(identity_of(folder / journal.stem.removeprefix("."))))
+        intents = [base64.b64decode(line.removeprefix(b"v2 ")) for line in journal.read_bytes().splitlines()]
+        journal.write_bytes(b"".join(b"v2 %s\n" % base64.b64encode(file + re.sub(rb"\A[\x80-\xff]*[\x00-\x7f]", b"", intent)) for intent in intents))
+
+
+def dump(database, file):
+    text = subprocess.check_output(["pg_dump", "--no-owner", "--rows-per-insert=1000", database.server.dsn_of(database.name)], text=True)
+    file.write_text("".join(line for line in text.splitlines(True) if not line.startswith("\\")))
+
+
+def restore(database, file):
+    database.server.run(database.name, file.read_text())
