@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
+# Client generators read this file, and tests/clients checks the result. They mishandle a boolean `const`, an `enum` of mixed types,
+# `format: date-time` in a header, and unnamed or overlapping objects in `oneOf`.
 openapi: 3.1.0
 info:
   title: FlexiConnect
@@ -6,7 +8,7 @@ info:
   summary: One message, any transport, stored once.
   description: |
     **Envelope.** Every JSON response is `{"error": bool, "message": string, "data": any}`. `data` is omitted if there is none.
-    `next` is the cursor of the next page, and is omitted on the last page.
+    `next` is the cursor of the next page, and is omitted on the last page. Replies and errors of custom actions may have further members.
 
     **Acknowledgements.** A 202 means that the message is durably queued (`ack: accepted`) or that its destination has it (`ack: stored`).
     Logs sent through the queue default to `accepted`, everything else to `stored`.
@@ -93,6 +95,7 @@ paths:
       description: |
         The payload goes in the field named after the action. `via`, `ack` and `id` can be set in the body or in their headers. If set in both,
         the values must match.
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/Via"
@@ -145,11 +148,7 @@ paths:
             X-Flexi-Token: {$ref: "#/components/headers/Token"}
           content:
             application/json:
-              schema:
-                oneOf:
-                  - $ref: "#/components/schemas/EmptyEnvelope"
-                  - $ref: "#/components/schemas/UserEnvelope"
-                  - $ref: "#/components/schemas/RefusedEnvelope"
+              schema: {$ref: "#/components/schemas/Reply"}
               examples:
                 log: {summary: Through the queue, value: {error: false, message: logger via RabbitMQ}}
                 log-direct: {summary: Directly, value: {error: false, message: logged}}
@@ -169,6 +168,8 @@ paths:
                     data: {id: 1, email: admin@example.com, first_name: Admin, last_name: User, active: 1, created_at: "2026-11-24T09:30:00.000000Z", updated_at: "2026-11-24T09:30:00.000000Z"}
         "400": {$ref: "#/components/responses/InvalidArgument"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "500": {$ref: "#/components/responses/Internal"}
@@ -180,6 +181,7 @@ paths:
       tags: [contract]
       operationId: logByGrpc
       summary: Store a log entry over gRPC
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/TimeoutMs"
@@ -241,6 +243,7 @@ paths:
       tags: [contract]
       operationId: log
       summary: Store a log entry
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/MessageId"
@@ -267,6 +270,7 @@ paths:
       tags: [contract]
       operationId: send
       summary: Render and send a mail
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/MessageId"
@@ -294,6 +298,7 @@ paths:
       operationId: act
       summary: Call any action of a service, with the payload as the body
       description: Used between FlexiConnect processes. `log`, `mail` and `auth` take the same payloads as their dedicated routes.
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - name: action
           in: path
@@ -395,7 +400,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/LogRecord"}}
                   next: {$ref: "#/components/schemas/NextCursor"}
@@ -422,7 +427,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/LogRecord"}
                 additionalProperties: false
@@ -456,7 +461,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: object
@@ -514,7 +519,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/MailSummary"}}
                   next: {$ref: "#/components/schemas/NextCursor"}
@@ -544,7 +549,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {anyOf: [{$ref: "#/components/schemas/MailInFull"}, {$ref: "#/components/schemas/MailSummary"}]}
                 additionalProperties: false
@@ -608,7 +613,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string, minLength: 1}
                   data: {$ref: "#/components/schemas/Me"}
                 additionalProperties: false
@@ -633,7 +638,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, items: {$ref: "#/components/schemas/User"}}
                   next: {$ref: "#/components/schemas/NextCursor"}
@@ -650,7 +655,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/NewUser"}
+            schema: {$ref: "#/components/schemas/CreateUserRequest"}
             example: {email: ada@example.com, first_name: Ada, last_name: Lovelace, password: the analytical engine}
       responses:
         "200":
@@ -781,7 +786,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string, description: "`ok`, or what may be missing because RabbitMQ or the spool is unavailable"}
                   data: {type: array, maxItems: 500, items: {$ref: "#/components/schemas/DeadLetter"}}
                   next: {$ref: "#/components/schemas/NextCursor"}
@@ -826,7 +831,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, items: {$ref: "#/components/schemas/DeadLetterGroup"}}
                 additionalProperties: false
@@ -874,7 +879,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/DeadLetter"}
                 additionalProperties: false
@@ -919,7 +924,7 @@ paths:
             schema:
               type: object
               properties:
-                payload: {type: [object, array], description: Replaces the dead letter's payload}
+                payload: {description: An object or array that replaces the dead letter's payload}
               additionalProperties: false
             example: {payload: {name: order, data: "17"}}
       responses:
@@ -951,7 +956,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: array
@@ -987,7 +992,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: array
@@ -1021,7 +1026,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: object
@@ -1054,7 +1059,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/Destinations"}
                 additionalProperties: false
@@ -1132,7 +1137,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/Sources"}
                 additionalProperties: false
@@ -1214,7 +1219,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, items: {$ref: "#/components/schemas/Flow"}}
                 additionalProperties: false
@@ -1243,7 +1248,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {type: array, items: {$ref: "#/components/schemas/FlowMinute"}}
                 additionalProperties: false
@@ -1283,7 +1288,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: object
@@ -1321,7 +1326,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/FlowMessage"}
                 additionalProperties: false
@@ -1455,7 +1460,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data:
                     type: object
@@ -1547,7 +1552,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/Receipt"}
                 additionalProperties: false
@@ -1575,7 +1580,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/Ledger"}
                 additionalProperties: false
@@ -1602,7 +1607,7 @@ paths:
                 type: object
                 required: [error, message, data]
                 properties:
-                  error: {const: false}
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
                   message: {type: string}
                   data: {$ref: "#/components/schemas/System"}
                 additionalProperties: false
@@ -1701,8 +1706,8 @@ components:
     DeliverAt:
       name: X-Flexi-Deliver-At
       in: header
-      description: "Holds the message in the queue until this time, at most a year ahead. The response is sent once it is accepted. Logins cannot be delayed"
-      schema: {type: string, format: date-time}
+      description: "Holds the message in the queue until this time (RFC 3339), at most a year ahead. The response is sent once it is accepted. Logins cannot be delayed"
+      schema: {type: string}
       example: "2026-12-24T18:00:00+01:00"
     TimeoutMs:
       name: X-Flexi-Timeout-Ms
@@ -1730,7 +1735,7 @@ components:
       description: >-
         When the broker accepted the message (RFC 3339), sent between FlexiConnect processes. A process that includes the broker trusts it only
         from itself and from callers with the administrator's token. Future timestamps are clamped to the current time.
-      schema: {type: string, format: date-time}
+      schema: {type: string}
     Hops:
       name: X-Flexi-Hops
       in: header
@@ -1741,7 +1746,7 @@ components:
       in: header
       description: The client address of a login, sent between FlexiConnect processes. Trusted like X-Flexi-Accepted-At
       schema: {type: string, maxLength: 64}
-    All: {name: all, in: query, required: true, description: Confirms a bulk operation, schema: {const: true}, example: true}
+    All: {name: all, in: query, required: true, description: Confirms a bulk operation, schema: {$ref: "#/components/schemas/AlwaysTrue"}, example: true}
     LettersOf: {name: action, in: query, description: Only the dead letters of this action, schema: {type: string}, example: log}
     DeadReason: {name: reason, in: query, description: "Only the dead letters of one group: its `reason` in `GET /dlq/groups`", schema: {type: string}}
     DeadBefore:
@@ -1822,10 +1827,7 @@ components:
         X-Flexi-Remarks: {$ref: "#/components/headers/Remarks"}
       content:
         application/json:
-          schema:
-            oneOf:
-              - $ref: "#/components/schemas/EmptyEnvelope"
-              - $ref: "#/components/schemas/RefusedEnvelope"
+          schema: {$ref: "#/components/schemas/DoneEnvelope"}
           example: {error: false, message: logged}
     BacklogMoved:
       description: The whole backlog was processed, or as much as the timeout allowed
@@ -1835,7 +1837,7 @@ components:
             type: object
             required: [error, message, data]
             properties:
-              error: {const: false}
+              error: {$ref: "#/components/schemas/AlwaysFalse"}
               message: {type: string}
               data:
                 type: object
@@ -1853,7 +1855,7 @@ components:
             type: object
             required: [error, message, data]
             properties:
-              error: {const: false}
+              error: {$ref: "#/components/schemas/AlwaysFalse"}
               message: {type: string}
               data:
                 type: object
@@ -1873,7 +1875,7 @@ components:
             type: object
             required: [error, message, data]
             properties:
-              error: {const: false}
+              error: {$ref: "#/components/schemas/AlwaysFalse"}
               message: {type: string}
               data: {type: array, items: {type: string}}
             additionalProperties: false
@@ -1881,10 +1883,7 @@ components:
       description: Done
       content:
         application/json:
-          schema:
-            oneOf:
-              - $ref: "#/components/schemas/EmptyEnvelope"
-              - $ref: "#/components/schemas/RefusedEnvelope"
+          schema: {$ref: "#/components/schemas/DoneEnvelope"}
           example: {error: false, message: deleted}
     InvalidArgument:
       description: The request is invalid; `message` names the field and what is expected
@@ -2026,28 +2025,37 @@ components:
         message: {type: string}
         data: {}
         next: {$ref: "#/components/schemas/NextCursor"}
-      additionalProperties: false
+      additionalProperties: true
     EmptyEnvelope:
       type: object
       required: [error, message]
       properties:
-        error: {const: false}
+        error: {$ref: "#/components/schemas/AlwaysFalse"}
         message: {type: string, minLength: 1}
       additionalProperties: false
     UserEnvelope:
       type: object
       required: [error, message, data]
       properties:
-        error: {const: false}
+        error: {$ref: "#/components/schemas/AlwaysFalse"}
         message: {type: string, minLength: 1}
         data: {$ref: "#/components/schemas/User"}
       additionalProperties: false
-    RefusedEnvelope:
+    Reply:
       type: object
-      description: The response for a mail that the SMTP server accepted for only some recipients
-      required: [error, message, data]
+      description: The reply of any action. A custom action's service may add members of its own
+      required: [error, message]
       properties:
-        error: {const: false}
+        error: {$ref: "#/components/schemas/AlwaysFalse"}
+        message: {type: string}
+        data: {description: "For `auth`, a `User`; for `mail`, as in `DoneEnvelope`; for a custom action, any JSON value"}
+      additionalProperties: true
+    DoneEnvelope:
+      type: object
+      description: Has `data` only for a mail that the SMTP server refused for some recipients
+      required: [error, message]
+      properties:
+        error: {$ref: "#/components/schemas/AlwaysFalse"}
         message: {type: string, minLength: 1}
         data:
           type: object
@@ -2069,11 +2077,14 @@ components:
         additionalProperties: false
     ErrorEnvelope:
       type: object
+      description: Only the error of a custom action has further members, which come from its service
       required: [error, message]
       properties:
-        error: {const: true}
+        error: {$ref: "#/components/schemas/AlwaysTrue"}
         message: {type: string, minLength: 1}
-      additionalProperties: false
+      additionalProperties: true
+    AlwaysFalse: {type: boolean, not: {const: true}}
+    AlwaysTrue: {type: boolean, not: {const: false}}
     NextCursor:
       type: string
       minLength: 1
@@ -2086,6 +2097,7 @@ components:
       enum: [accepted, stored]
     HandleRequest:
       type: object
+      description: The payload of a custom action is an additional member with the action's name
       required: [action]
       properties:
         action: {type: string, description: "auth, log, mail, or an action that the configuration routes"}
@@ -2095,6 +2107,7 @@ components:
         auth: {$ref: "#/components/schemas/Credentials"}
         log: {$ref: "#/components/schemas/LogEntry"}
         mail: {$ref: "#/components/schemas/Mail"}
+      additionalProperties: true
     Credentials:
       type: object
       required: [email, password]
@@ -2121,7 +2134,7 @@ components:
         subject: {type: string}
         message: {type: string, description: Required unless a template is named}
         cc: {$ref: "#/components/schemas/Addresses"}
-        bcc: {allOf: [{$ref: "#/components/schemas/Addresses"}], description: Recipients that are not listed in the message}
+        bcc: {$ref: "#/components/schemas/Addresses", description: Recipients that are not listed in the message}
         reply_to: {type: string, description: One address}
         template: {type: string, pattern: "^[A-Za-z0-9_-]{1,64}$", description: "A template of the mail service (mail.templates_dir); if missing, the default template"}
         data:
@@ -2143,7 +2156,7 @@ components:
               content_id: {type: string, description: "Marks an inline image: with the value logo, the HTML shows it as <img src=\"cid:logo\">"}
     Addresses:
       description: Addresses separated by commas or semicolons, or an array of addresses
-      anyOf: [{type: string}, {type: array, items: {type: string}}]
+      oneOf: [{type: string}, {type: array, items: {type: string}}]
     LogRecord:
       type: object
       required: [id, name, data, created_at, updated_at]
@@ -2296,7 +2309,7 @@ components:
         email: {type: string}
         first_name: {type: string}
         last_name: {type: string}
-        active: {enum: [0, 1]}
+        active: {type: integer, enum: [0, 1]}
         created_at: {type: string, format: date-time}
         updated_at: {type: string, format: date-time}
       additionalProperties: false
@@ -2308,24 +2321,27 @@ components:
         email: {type: string}
         first_name: {type: string}
         last_name: {type: string}
-        active: {const: 1}
+        active: {type: integer, enum: [1]}
         created_at: {type: string, format: date-time}
         updated_at: {type: string, format: date-time}
         administrator: {type: boolean, description: Whether the user's tokens may read and administer}
       additionalProperties: false
+    Active:
+      description: Whether the user may log in; a new user may by default
+      oneOf: [{type: boolean}, {type: integer, minimum: 0, maximum: 1}]
     NewPassword:
       type: string
       format: password
       description: From 8 characters (`authentication.min_password_length`) to 72 bytes. Must not be a common password or the user's e-mail address or name. There are no composition rules.
       minLength: 8
-    NewUser:
+    CreateUserRequest:
       type: object
       required: [email, password]
       properties:
         email: {type: string, maxLength: 254}
         first_name: {type: string, maxLength: 255}
         last_name: {type: string, maxLength: 255}
-        active: {description: Whether the user may log in, enum: [0, 1, true, false], default: 1}
+        active: {$ref: "#/components/schemas/Active"}
         password: {$ref: "#/components/schemas/NewPassword"}
       additionalProperties: false
     UserChanges:
@@ -2335,7 +2351,7 @@ components:
         email: {type: string, maxLength: 254}
         first_name: {type: string, maxLength: 255}
         last_name: {type: string, maxLength: 255}
-        active: {enum: [0, 1, true, false]}
+        active: {$ref: "#/components/schemas/Active"}
         created_at: {type: string, description: Ignored}
         updated_at: {type: string, description: Ignored}
       additionalProperties: false
@@ -2377,41 +2393,8 @@ components:
           oneOf:
             - type: "null"
             - {$ref: "#/components/schemas/UnknownPart"}
-            - type: object
-              required: [kind, depth, dead_letters, bytes, oldest_seconds, overdue]
-              properties:
-                kind: {const: embedded}
-                depth: {type: integer, minimum: 0, description: Messages waiting or being handled}
-                dead_letters: {type: integer, minimum: 0}
-                bytes: {type: integer, minimum: 0}
-                oldest_seconds: {type: [integer, "null"], description: Age of the oldest waiting message}
-                fill: {type: number, minimum: 0, description: "The largest share of its quota that an action uses in the request queue; see `quotas` for journals"}
-                overdue: {$ref: "#/components/schemas/Overdue"}
-              additionalProperties: false
-            - type: object
-              required: [kind, address, connected]
-              properties:
-                kind: {const: rabbitmq}
-                address: {type: string, description: Without user and password, example: "amqp://rabbitmq:5672/"}
-                connected: {type: boolean, description: Whether messages can be published and consumed now}
-                version: {type: string, description: "The RabbitMQ version, once known"}
-                because: {type: string, description: "Why RabbitMQ could not be queried, or which queues cannot report their depth"}
-                depth: {type: integer, minimum: 0, description: Waiting messages}
-                dead_letters: {type: integer, minimum: 0}
-                queues:
-                  type: array
-                  items:
-                    type: object
-                    required: [queue, role, messages, consumers]
-                    properties: {queue: {type: string}, role: {enum: [work, retry, dead]}, messages: {type: integer}, consumers: {type: integer}}
-                    additionalProperties: false
-                overdue: {$ref: "#/components/schemas/Overdue"}
-                spool:
-                  type: object
-                  required: [usable, messages, dead_letters, bytes, oldest_seconds]
-                  properties: {usable: {type: boolean}, messages: {type: integer}, dead_letters: {type: integer}, bytes: {type: integer}, oldest_seconds: {type: integer}}
-                  additionalProperties: false
-              additionalProperties: false
+            - {$ref: "#/components/schemas/EmbeddedQueue"}
+            - {$ref: "#/components/schemas/RabbitmqQueue"}
         stores:
           type: array
           items:
@@ -2478,6 +2461,43 @@ components:
                     failures_in_a_row: {type: integer, minimum: 0}
                   additionalProperties: false
             additionalProperties: false
+      additionalProperties: false
+    EmbeddedQueue:
+      type: object
+      required: [kind, depth, dead_letters, bytes, oldest_seconds, overdue]
+      properties:
+        kind: {type: string, enum: [embedded]}
+        depth: {type: integer, minimum: 0, description: Messages waiting or being handled}
+        dead_letters: {type: integer, minimum: 0}
+        bytes: {type: integer, minimum: 0}
+        oldest_seconds: {type: [integer, "null"], description: Age of the oldest waiting message}
+        fill: {type: number, minimum: 0, description: "The largest share of its quota that an action uses in the request queue; see `quotas` for journals"}
+        overdue: {$ref: "#/components/schemas/Overdue"}
+      additionalProperties: false
+    RabbitmqQueue:
+      type: object
+      required: [kind, address, connected]
+      properties:
+        kind: {type: string, enum: [rabbitmq]}
+        address: {type: string, description: Without user and password, example: "amqp://rabbitmq:5672/"}
+        connected: {type: boolean, description: Whether messages can be published and consumed now}
+        version: {type: string, description: "The RabbitMQ version, once known"}
+        because: {type: string, description: "Why RabbitMQ could not be queried, or which queues cannot report their depth"}
+        depth: {type: integer, minimum: 0, description: Waiting messages}
+        dead_letters: {type: integer, minimum: 0}
+        queues:
+          type: array
+          items:
+            type: object
+            required: [queue, role, messages, consumers]
+            properties: {queue: {type: string}, role: {enum: [work, retry, dead]}, messages: {type: integer}, consumers: {type: integer}}
+            additionalProperties: false
+        overdue: {$ref: "#/components/schemas/Overdue"}
+        spool:
+          type: object
+          required: [usable, messages, dead_letters, bytes, oldest_seconds]
+          properties: {usable: {type: boolean}, messages: {type: integer}, dead_letters: {type: integer}, bytes: {type: integer}, oldest_seconds: {type: integer}}
+          additionalProperties: false
       additionalProperties: false
     Sources:
       type: array
@@ -2558,8 +2578,8 @@ components:
         bytes: {type: integer, minimum: 0}
         payload: {type: string}
         payload_base64: {type: string, description: "The exact bytes, if they are not UTF-8"}
-        truncated: {const: true, description: A search shows only the start of a long payload}
-        replayed: {const: true, description: It is a copy made by a replay}
+        truncated: {$ref: "#/components/schemas/AlwaysTrue", description: A search shows only the start of a long payload}
+        replayed: {$ref: "#/components/schemas/AlwaysTrue", description: It is a copy made by a replay}
         key: {type: string}
         key_base64: {type: string}
         type: {type: string}
@@ -2611,35 +2631,39 @@ components:
       additionalProperties: false
     SystemServiceRow:
       oneOf:
-        - type: object
-          required: [service, version, uptime_seconds, readiness, stores]
-          properties:
-            service: {enum: [authentication, logger, mail]}
-            address: {type: string, description: Omitted if the service runs in this process, example: "10.0.0.3:80"}
-            version: {type: string}
-            uptime_seconds: {type: integer, minimum: 0}
-            readiness: {$ref: "#/components/schemas/Readiness"}
-            stores:
-              type: array
-              items:
-                type: object
-                required: [name, kind, state]
-                properties:
-                  name: {type: string, enum: [users, logs, mails, sent_mails, released_mails]}
-                  kind: {type: string, enum: [sqlite, postgresql, mongodb, mailbox, smtp]}
-                  state: {type: string, enum: [ok, failing]}
-                  because: {type: string}
-                  address: {type: string, description: Without user and password, example: "mongo:27017/logs"}
-                additionalProperties: false
-          additionalProperties: false
-        - type: object
-          description: An unreachable service
-          required: [service, error]
-          properties:
-            service: {enum: [authentication, logger, mail]}
-            address: {type: string, description: Omitted if the service's name does not resolve}
-            error: {type: string}
-          additionalProperties: false
+        - {$ref: "#/components/schemas/RunningService"}
+        - {$ref: "#/components/schemas/UnreachableService"}
+    RunningService:
+      type: object
+      required: [service, version, uptime_seconds, readiness, stores]
+      properties:
+        service: {enum: [authentication, logger, mail]}
+        address: {type: string, description: Omitted if the service runs in this process, example: "10.0.0.3:80"}
+        version: {type: string}
+        uptime_seconds: {type: integer, minimum: 0}
+        readiness: {$ref: "#/components/schemas/Readiness"}
+        stores:
+          type: array
+          items:
+            type: object
+            required: [name, kind, state]
+            properties:
+              name: {type: string, enum: [users, logs, mails, sent_mails, released_mails]}
+              kind: {type: string, enum: [sqlite, postgresql, mongodb, mailbox, smtp]}
+              state: {type: string, enum: [ok, failing]}
+              because: {type: string}
+              address: {type: string, description: Without user and password, example: "mongo:27017/logs"}
+            additionalProperties: false
+      additionalProperties: false
+    UnreachableService:
+      type: object
+      description: An unreachable service
+      required: [service, error]
+      properties:
+        service: {enum: [authentication, logger, mail]}
+        address: {type: string, description: Omitted if the service's name does not resolve}
+        error: {type: string}
+      additionalProperties: false
     SystemWay:
       type: object
       required: [via, state, forbidden, calls, errors, calls_per_second_10s, calls_per_second_60s, p50_ms, p99_ms, errors_per_second_60s]
@@ -2688,28 +2712,32 @@ components:
     LabEvent:
       description: One event of a benchmark run
       oneOf:
-        - type: object
-          required: [type, bounds_ms, ways]
-          properties:
-            type: {const: started}
-            bounds_ms: {type: array, items: {type: number}, description: Upper bounds of the histograms' buckets; one more bucket follows above the last}
-            ways:
-              type: array
-              items:
-                type: object
-                required: [via, trace_id]
-                properties:
-                  via: {enum: [inproc, http, grpc, rpc, amqp]}
-                  trace_id: {$ref: "#/components/schemas/TraceId"}
-                additionalProperties: false
-          additionalProperties: false
-        - type: object
-          required: [type, elapsed_ms, ways]
-          properties:
-            type: {enum: [progress, done]}
-            elapsed_ms: {type: integer, minimum: 0}
-            ways: {type: array, items: {$ref: "#/components/schemas/LabWay"}}
-          additionalProperties: false
+        - {$ref: "#/components/schemas/LabStarted"}
+        - {$ref: "#/components/schemas/LabProgress"}
+    LabStarted:
+      type: object
+      required: [type, bounds_ms, ways]
+      properties:
+        type: {type: string, enum: [started]}
+        bounds_ms: {type: array, items: {type: number}, description: Upper bounds of the histograms' buckets; one more bucket follows above the last}
+        ways:
+          type: array
+          items:
+            type: object
+            required: [via, trace_id]
+            properties:
+              via: {enum: [inproc, http, grpc, rpc, amqp]}
+              trace_id: {$ref: "#/components/schemas/TraceId"}
+            additionalProperties: false
+      additionalProperties: false
+    LabProgress:
+      type: object
+      required: [type, elapsed_ms, ways]
+      properties:
+        type: {enum: [progress, done]}
+        elapsed_ms: {type: integer, minimum: 0}
+        ways: {type: array, items: {$ref: "#/components/schemas/LabWay"}}
+      additionalProperties: false
     LabWay:
       type: object
       required: [via, sent, answered, errors, missed, bytes, per_second, p50_ms, p95_ms, p99_ms, buckets]

@@ -24,6 +24,10 @@ CORRECTED = {
     "HTTP: *: 415": "JSON is taken whatever the content type says",
     "*: good mail auto accepted: message": "a mail that only waits is not yet sent",
     "bindings: logs_topic log.* flexi.log": "log.# takes these levels, and any other",
+    "HTTP: *: properties: error: const": "AlwaysFalse is the same constraint, in a form that client generators understand",
+    "HTTP: /handle: post: responses: 202: *: oneOf": "Reply also covers the replies of custom actions",
+    "HTTP: /dlq/{id}/replay: *: payload: type": "client generators fail on a list of object and array",
+    "HTTP: /users: post: requestBody: *: $ref": "in Go, the name NewUser collides with the constructor of User",
 }
 
 

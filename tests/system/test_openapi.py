@@ -50,6 +50,8 @@ def check(response, method, path):
     assert kind in content, f"{method} {path}: {kind} is not documented"
     if kind == "application/json":
         jsonschema.Draft202012Validator(content[kind]["schema"], resolver=RESOLVER).validate(response.json())
+        if content[kind]["schema"].get("$ref", "").endswith(("/Envelope", "/ErrorEnvelope", "/Reply")):  # only custom actions may add members
+            assert set(response.json()) <= {"error", "message"} | ({"data", "next"} if response.is_success else set())
     for name, header in answer.get("headers", {}).items():
         if name in response.headers:
             schema = resolved(resolved(header)["schema"])
