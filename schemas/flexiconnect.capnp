@@ -115,6 +115,8 @@ struct Metadata {
   processKey @9 :Text;        # within one FlexiConnect process: proof that it speaks to itself
   client @10 :Text;           # between FlexiConnect processes, of a login: the address of who logs in
   viaName @11 :Text;          # instead of `via`, by name: a transport that the enum does not have
+  caller @12 :Text;           # to a custom service: who called, such as "user:17" or "key:shop"; FlexiConnect never reads it
+  callerEmail @13 :Text;      # likewise: that user's e-mail address
 }
 
 enum Ack {
@@ -150,6 +152,7 @@ struct Reply {
   subscription @7 :Subscription;  # of a tail
   token @8 :Text;      # of a login: proves later who logged in (meta.authorization); empty where the server has no key for tokens
   remarks @9 :Text;    # what may be a mistake though all was done: "no value for nmae"
+  extra @10 :Text;     # a JSON object with the other members of a custom service's envelope; empty: none
 }
 
 struct User {
@@ -171,6 +174,7 @@ struct Failure {
   way @5 :Text;            # the last way that the broker tried; empty: none
   id @6 :Text;             # the message's id; empty where the call was not understood
   declined @7 :Bool;       # nothing was begun by this call: an earlier one with the same id is still under way
+  answer @8 :Text;         # JSON: the body of a custom service's error response; empty: none
 }
 
 enum ErrorKind {

@@ -7,5 +7,5 @@ flexi_library(flexi_pipeline
           controls.cpp message_filter.cpp replay.cpp search.cpp waiters.cpp window.cpp write_through.cpp writer.cpp
           assignment.cpp group_filter.cpp membership.cpp reports.cpp stored_replies.cpp supervise_tasks.cpp supervisor.cpp
   LINKS flexi_content
-  PRIVATE_LINKS flexi_sqlite OpenSSL::Crypto PkgConfig::XXHASH)
+  PRIVATE_LINKS flexi_json_codec flexi_sqlite OpenSSL::Crypto PkgConfig::XXHASH)
 flexi_test(destination_client_test SOURCES destination_client_test.cpp LINKS flexi_pipeline)

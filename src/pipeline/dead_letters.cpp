@@ -106,7 +106,11 @@ Result<core::DeadLetterPage> Pipeline::list_dead_letters(unsigned limit, const s
 
 Result<core::DeadLetter> Pipeline::get_dead_letter(const core::DeadLetterKey& key) {
   FLEXI_TRY(const auto row, impl_->find_dead_letter(key));
-  return impl_->letter_of(row);
+  FLEXI_TRY(auto letter, impl_->letter_of(row));
+  FLEXI_TRY(const auto attempts, impl_->environment.journal.find_attempts(row.id));
+  for (const auto& attempt : attempts)
+    if (attempt.cursor == row.cursor && attempt.status == 0 && attempt.reason == row.reason) letter.answer = attempt.body;
+  return letter;
 }
 
 Result<void> Pipeline::replay(const core::DeadLetterKey& key, const std::optional<std::string>& payload) {

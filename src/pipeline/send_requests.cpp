@@ -149,7 +149,7 @@ void Sender::send_request(core::Request request, std::vector<core::Offset> offse
   auto context = core::CallContext::with_timeout(policy.timeout.count() > 0 ? policy.timeout : environment_.limits.attempt_timeout);
   if (entry.expires_at > now && offsets.size() == 1) context = context.limited_to(std::chrono::ceil<std::chrono::milliseconds>(entry.expires_at - now));
   context.trace = trace_of(entry);
-  context.caller = entry.caller;
+  if (policy.batch == 0) context.caller = entry.caller;  // a batch mixes callers
   context.hops = entry.hops;
   context.add_hop("listener");
 

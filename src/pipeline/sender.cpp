@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "drivers/wire/service_answer.hpp"
 #include "pipeline/stored_replies.hpp"
 #include "runtime/async/completion.hpp"
 
@@ -222,10 +223,12 @@ void Sender::fail(Item& item, core::Error error, Fault fault, std::chrono::micro
   failures.counted += fault != Fault::destination;
   const auto entry = item.entry();
   failures.reason = reason_of(fault == Fault::destination ? error : located(error, entry));
+  constexpr std::size_t kRetriedAnswerBytes = 1024;  // an outage records many attempts
+  const auto answer_bytes = fault == Fault::record ? drivers::wire::kMaxStoredAnswerBytes : kRetriedAnswerBytes;
   // The reason of a dead letter already says all that is known of a rejection without an answer.
-  if (fault != Fault::record || error.status != 0)
+  if (fault != Fault::record || error.status != 0 || !error.answer.empty())
     attempts_.push_back({flow_.id(), cursor_, entry.id(), failures.attempts, environment_.scheduler.now() - duration, duration, error.status, failures.reason,
-                         error.status == 0 ? "" : error.detail});
+                         error.status == 0 ? drivers::wire::limited_answer(error.answer, answer_bytes) : error.detail});
   const bool exhausted = fault == Fault::maybe_record && retry_.max_attempts > 0 && failures.counted >= retry_.max_attempts;
   // A caller that waits for `stored` gets one attempt and decides about the next.
   if (const bool abandoned = abandon(item, entry, Timestamp::max()); abandoned || exhausted || fault == Fault::record) {

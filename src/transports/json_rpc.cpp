@@ -2,7 +2,9 @@
 #include "transports/json_rpc.hpp"
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "transports/driver_names.hpp"
 
@@ -56,6 +58,9 @@ Result<Meta> read_meta(const std::optional<std::string>& json) {
   }
   FLEXI_TRY(meta.timeout_ms, fields.integer("timeout_ms"));
   if (meta.timeout_ms && *meta.timeout_ms < 0) return core::invalid_argument("meta.timeout_ms must be a whole number of milliseconds");
+  // Another broker sends these to the service of its custom action. They prove nothing here.
+  FLEXI_TRY(fields.string("caller"));
+  FLEXI_TRY(fields.string("caller_email"));
   FLEXI_TRY(fields.nothing_unknown());
   return meta;
 }
@@ -98,6 +103,7 @@ void write_error(JsonWriter& json, const core::Error& error, std::string_view me
   if (error.sent == core::Sent::maybe) json.field("sent", "maybe");
   if (error.declined) json.field("declined", true);
   if (!error.way.empty()) json.field("way", error.way);
+  if (!error.answer.empty()) json.key("answer").raw(error.answer);
   if (!message.empty()) json.field("id", message);
   json.end_object().end_object();
 }
@@ -105,6 +111,7 @@ void write_error(JsonWriter& json, const core::Error& error, std::string_view me
 void write_result(JsonWriter& json, const core::Reply& reply, std::string_view message, std::string_view ignored) {
   json.key("result").begin_object().field("message", reply.message);
   if (!reply.data.empty()) json.key("data").raw(reply.data);
+  if (!reply.extra.empty()) json.key("extra").raw(reply.extra);
   if (!reply.next.empty()) json.field("next", reply.next);
   if (!reply.way.empty()) json.field("way", reply.way);
   if (reply.duplicate) json.field("duplicate", true);
@@ -146,13 +153,23 @@ core::Error read_error(const JsonObject& error, const JsonObject& data) {
 }
 
 core::Reply read_result(const std::string& json, const JsonObject& result) {
+  auto extra = extra_of(other_members(json, {"token", "duplicate", "way", "remarks", "ignored", "id"}));
+  if (!extra.empty() && other_members(extra, {"extra"}).empty())  // as write_result() nests them
+    if (auto nested = extra_of(runtime::text_of_field(extra, "extra")); !nested.empty()) extra = std::move(nested);
   return {.message = text_of(result, "message"),
           .data = runtime::text_of_field(json, "data"),
           .next = text_of(result, "next"),
           .token = text_of(result, "token"),
           .duplicate = flag_of(result, "duplicate"),
           .way = text_of(result, "way"),
-          .remarks = text_of(result, "remarks")};
+          .remarks = text_of(result, "remarks"),
+          .extra = std::move(extra)};
+}
+
+/// Error::answer of an error's `data`.
+std::string answer_in(const std::string& data) {
+  const bool has_own_members = !other_members(data, {"kind", "retry_after_ms", "sent", "declined", "way", "id", "answer"}).empty();
+  return has_own_members ? data : runtime::text_of_field(data, "answer");
 }
 
 }  // namespace
@@ -184,6 +201,7 @@ Result<Call> read_call(std::string_view json, const Caller& caller, std::string&
 std::string answer_text(std::string_view id, std::string_view message, std::string_view ignored, const Result<core::Reply>& result) {
   auto json = begin_message();
   json.key("id").raw(id.empty() ? "null" : id);
+  message = response_id(result, message);
   if (result) write_result(json, result.value(), message, ignored);
   else write_error(json, result.error(), message);
   return json.end_object().take();
@@ -217,9 +235,12 @@ std::string call_text(std::uint64_t id, const core::Request& request, const core
   if (request.accepted_at != core::Timestamp{}) json.field("accepted_at", core::to_rfc3339(request.accepted_at));
   if (!context.hops.empty()) json.field("hops", context.hops);
   if (context.trace.valid()) json.field("traceparent", context.trace.to_traceparent());
+  const auto caller = caller_for_service(request, context);
+  if (!caller.name.empty()) json.field("caller", caller.name);
+  if (!caller.email.empty()) json.field("caller_email", caller.email);
   if (!shown.process_key.empty()) json.field("process_key", shown.process_key);
   if (request.action == core::actions::kAuth && !context.client.empty()) json.field("client", context.client);
-  if (!shown.token.empty() && (core::is_administrative(request.action) || !context.caller.empty())) json.field("token", shown.token);
+  if (!shown.token.empty() && needs_admin_token(request, context)) json.field("token", shown.token);
   return json.end_object().end_object().take();
 }
 
@@ -249,6 +270,7 @@ Result<Answer> read_answer(std::string_view json) {
     FLEXI_TRY(const auto data, fields.json("data"));
     FLEXI_TRY(const auto details, JsonObject::parse(data.value_or("{}")));
     answer.reply = read_error(fields, details);
+    if (data) answer.reply.error().answer = answer_in(*data);
     const auto code = fields.integer("code");
     answer.going_away = code && code.value() == kGoingAway;
   } else if (answer.kind == Answer::Kind::reply) {

@@ -36,6 +36,7 @@ core::Error RunningCalls::why(Cancelled cancelled, const core::Error& error) {
                                                : core::deadline_exceeded("the request was not answered in time");
   told.sent = core::Sent::maybe;
   told.way = error.way;
+  told.id = error.id;
   return told;
 }
 

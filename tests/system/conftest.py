@@ -155,7 +155,7 @@ def stored_hash(instance, email=EXAMPLE_USER["email"]):
         return db.execute("SELECT password FROM users WHERE email = ?", (email,)).fetchone()[0]
 
 
-def envelope(response, status, error=None):
+def envelope(response, status, error=None, error_data=False):
     """The contract's envelope, checked; `data` and `next` are there only where they hold something."""
     assert response.status_code == status, f"{response.status_code} {response.text}"
     assert response.headers["content-type"].split(";")[0] == "application/json"
@@ -164,7 +164,7 @@ def envelope(response, status, error=None):
     assert body["error"] is (status >= 400 if error is None else error), body
     assert isinstance(body["message"], str) and body["message"], body
     if status >= 400:
-        assert "data" not in body, body
+        assert ("data" in body) == error_data, body
         assert response.headers.get("x-flexi-error"), response.headers
     return body
 

@@ -39,19 +39,21 @@ void set_meta(flexiconnect::Metadata::Builder meta, const json::object& asked) {
   meta.setVia(named(text(asked, "via"), flexiconnect::Via::AUTO));
   if (auto* timeout = asked.if_contains("timeout_ms")) meta.setTimeoutMs(timeout->as_int64());
   if (auto trace = text(asked, "traceparent"); !trace.empty()) meta.setTraceparent(trace);
+  if (auto token = text(asked, "token"); !token.empty()) meta.setAuthorization("Bearer " + token);
+  if (auto caller = text(asked, "caller"); !caller.empty()) meta.setCaller(caller);
 }
 
 json::object read_answer(flexiconnect::Answer::Reader answer) {
   if (answer.isError()) {
     auto error = answer.getError();
     const auto kind = capnp::Schema::from<flexiconnect::ErrorKind>().getEnumerants()[static_cast<unsigned>(error.getKind())].getProto().getName();
-    return {{"ok", false}, {"kind", kind.cStr()}, {"message", error.getMessage().cStr()}};
+    return {{"ok", false}, {"kind", kind.cStr()}, {"message", error.getMessage().cStr()}, {"id", error.getId().cStr()}, {"answer", error.getAnswer().cStr()}};
   }
   auto ok = answer.getOk();
   auto data = std::string(ok.getData().cStr());
   if (data.empty() && ok.hasUser()) data = json::serialize(json::object{{"id", ok.getUser().getId()}, {"email", ok.getUser().getEmail().cStr()}});
   return {{"ok", true},          {"message", ok.getMessage().cStr()}, {"data", data}, {"way", ok.getWay().cStr()},
-          {"id", ok.getId().cStr()}, {"duplicate", ok.getDuplicate()}};
+          {"id", ok.getId().cStr()}, {"duplicate", ok.getDuplicate()}, {"extra", ok.getExtra().cStr()}};
 }
 
 template <class Interface>
@@ -150,7 +152,8 @@ class EchoActions final : public flexiconnect::Actions::Server {
     auto asked = context.getParams();
     auto meta = asked.getMeta();
     std::cout << json::serialize(json::object{{"action", asked.getAction().cStr()}, {"payload", asked.getPayload().cStr()}, {"id", meta.getId().cStr()},
-                                              {"traceparent", meta.getTraceparent().cStr()}, {"authorization", meta.getAuthorization().cStr()}})
+                                              {"traceparent", meta.getTraceparent().cStr()}, {"authorization", meta.getAuthorization().cStr()},
+                                              {"caller", meta.getCaller().cStr()}, {"caller_email", meta.getCallerEmail().cStr()}})
               << std::endl;
     auto answer = context.getResults();
     if (std::string_view(asked.getPayload().cStr()).find("\"refuse\"") != std::string_view::npos) {

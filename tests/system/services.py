@@ -188,6 +188,7 @@ LEFT_OUT = {
     **dict.fromkeys(("test_durability.py", "test_failures_in_log.py", "test_upgrade.py", "test_transfer.py"), FILES),
     **dict.fromkeys(("test_system.py", "test_stop.py", "test_grpc_h2spec.py"), ONE_PROCESS),
     "test_mail_release.py": MAILBOX,
+    "test_custom_services.py": OWN,
     "test_openapi.py::test_every_operation_answers_as_documented[post-/actions/{action}]": ONE_PROCESS,
     "test_openapi.py::test_every_operation_answers_as_documented[get-/mails": MAILBOX,
     "test_openapi.py::test_every_operation_answers_as_documented[delete-/mails": MAILBOX,

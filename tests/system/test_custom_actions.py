@@ -228,7 +228,7 @@ def test_the_command_line_sends_a_payload_as_it_was_written(make_instance, servi
     (200, b"<html>", 500, "the service's answer is not JSON", None),
     (200, b'{"error":true,"message":"no room"}', 500, "no room", None),
     (422, b'{"message":"width is missing"}', 400, "width is missing", None),
-    (404, b"nothing", 404, "the service answered 404", None),
+    (404, b"nothing", 404, "the service answered 404", "nothing"),
     (409, b'{"error":true,"message":"taken"}', 409, "taken", None),
     (500, b"", 500, "the service answered 500", None),
     (503, b'{"error":true,"message":"busy"}', 503, None, None),
@@ -239,7 +239,7 @@ def test_answers(answering, status, content, expected, message, data):
     service.always = (status, content, {})
     service.requests.clear()
     with instance.client() as client:
-        body = envelope(ask(client, {}, via="http"), expected)
+        body = envelope(ask(client, {}, via="http"), expected, error_data=data is not None)
         assert message is None or body["message"] == message
         assert body.get("data") == data
     assert len(service.requests) == 1, "what may have been done is not done again"

@@ -7,6 +7,7 @@
 
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/config/spelling.hpp"
 
 namespace flexi::apps::cli {
@@ -36,6 +37,7 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
   auto& envelope = sent.value();
   if (envelope.failed()) {
     const int code = refused(envelope);
+    if (const auto rest = drivers::wire::other_members(envelope.answer.body, {"error", "message"}); !rest.empty()) std::cerr << printable(rest) << "\n";
     if (envelope.message() == "unknown action") tell_nearest_action(target, action);
     return code;
   }
@@ -55,6 +57,7 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
   std::cout << envelope.message() << "  (" << envelope.answer.status << ", way " << envelope.answer.headers["x-flexi-way"] << ", id "
             << envelope.answer.headers["x-flexi-id"] << ")\n";
   if (auto* data = envelope.body.if_contains("data")) std::cout << json::serialize(*data) << "\n";
+  if (const auto extra = drivers::wire::extra_of(envelope.answer.body); !extra.empty()) std::cout << printable(extra) << "\n";
   return exit_ok;
 }
 

@@ -121,6 +121,7 @@ Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url
 std::string connection_key(const runtime::NamedAddress& entry, const DestinationOptions& options) {
   const auto& oauth = options.oauth;
   std::string key = options.public_only ? "public" : "";
+  if (options.retry.attempts > 0) key += " counted";  // see OutageClient
   const auto add = [&key](const std::string& text) {
     const auto expanded = runtime::expand_references(text);
     key += "\n" + (expanded ? expanded.value() : text);

@@ -6,6 +6,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "apps/server/outage_client.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/units.hpp"
 
@@ -41,6 +42,19 @@ queues::embedded::EmbeddedQueue::Status gauges_of(const pipeline::Status& status
   return sum;
 }
 
+bool limits_attempts(const queues::embedded::QueueOptions& queue) { return queue.max_attempts != queues::embedded::QueueOptions().max_attempts; }
+
+/// Makes the services in `to` wait out an outage like those of `url`. The journal has its own rule for webhooks.
+ConnectDestination waiting_for_outages(ConnectDestination connect, Buffer buffer) {
+  return [connect = std::move(connect), buffer](const std::string& url, const services::broker::DestinationOptions& options) {
+    auto client = connect(url, options);
+    const auto endpoint = drivers::Endpoint::parse(url);
+    if (!client || !endpoint || is_own_service(url) || (buffer == Buffer::journal && endpoint.value().scheme.starts_with("http"))) return client;
+    client.value() = std::make_unique<OutageClient>(std::move(client).value(), options.retry.attempts > 0);
+    return client;
+  };
+}
+
 }  // namespace
 
 Actions::Actions(Process& process) : process_(process), scope_(process.shards.executor(0), "actions", process.log), tick_(process.shards.executor(0)) {}
@@ -54,6 +68,10 @@ Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& 
   longest_request_ = longest_request(settings);
   embedded_queue_ = storage.queue.get();
   if (settings.flows_use_rabbitmq()) buffer_ = Buffer::rabbitmq;
+  answers_.emplace(services::broker::AnswerCache::Limits{.keep = settings.broker.keep_answers,
+                                                         .max_bytes = static_cast<std::size_t>(settings.broker.max_kept_answer_bytes)});
+  counts_attempts_ = limits_attempts(settings.queue) || (settings.has_rabbitmq() && settings.amqp.max_attempts != drivers::amqp::AmqpOptions().max_attempts);
+  if (!counts_attempts_) connect_.destination = waiting_for_outages(std::move(connect_.destination), buffer_);
   FLEXI_TRY(set_, make(settings.actions, nullptr));
   now_ = set_.get();
   return storage.journal ? open_flows(settings, storage) : core::ok();
@@ -111,7 +129,8 @@ pipeline::Status Actions::status() const {
 Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const Set* before) {
   auto set = std::make_unique<Set>();
   set->options = std::move(options);
-  FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service, circuit_, process_.metrics));
+  FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service,
+                                                {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_}, process_.metrics));
   FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
                                               *queueing_, before ? before->deliveries.get() : nullptr));
   return set;

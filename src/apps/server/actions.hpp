@@ -55,6 +55,7 @@ class Actions {
   core::awaitable<core::Result<std::vector<std::string>>> replace(services::broker::CustomActions options, Route route);
 
   pipeline::Status status() const;
+  std::string outages_json() const { return now().services->outages_json(); }
 
   core::awaitable<void> stop_sources();
   /// Before the queue, to which flows may publish.
@@ -85,6 +86,8 @@ class Actions {
   Connect connect_;
   Queueing* queueing_ = nullptr;
   runtime::policies::CircuitOptions circuit_{};
+  std::optional<services::broker::AnswerCache> answers_;
+  bool counts_attempts_ = false;  ///< CustomServices::Policy
   std::chrono::milliseconds longest_request_{0};
   queues::embedded::EmbeddedQueue* embedded_queue_ = nullptr;
   std::atomic<const Set*> now_{nullptr};

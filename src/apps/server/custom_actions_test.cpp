@@ -27,13 +27,14 @@ class ScriptedClient final : public core::Client {
 };
 
 struct CustomActionsTest : testing::Test {
+  services::broker::AnswerCache answers{{}};
   std::unique_ptr<CustomServices> open(std::vector<std::string> url) {
     services::broker::CustomActions actions;
     actions["resize"].url = std::move(url);
     auto connect = [this](const std::string&) -> core::Result<std::unique_ptr<core::Client>> {
       return std::unique_ptr<core::Client>(std::make_unique<ScriptedClient>(http));
     };
-    return std::move(CustomServices::open(actions, connect, {}, metrics)).value();
+    return std::move(CustomServices::open(actions, connect, {.answers = answers}, metrics)).value();
   }
   /// The spool, and what goes past it while RabbitMQ is there.
   BrokerWay queue() { return {Via::amqp, spool, &straight}; }

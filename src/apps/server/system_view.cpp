@@ -46,6 +46,7 @@ std::vector<services::system::SystemPart> SystemView::parts() {
           {"stores", at_once([this] { return stores_json(); })},
           {"services", [this](core::CallContext context) { return services_.to_json(std::move(context)); }},
           {"peers", at_once([this] { return peers_json(); })},
+          {"outages", at_once([this] { return actions_ ? actions_->outages_json() : std::string("[]"); })},
           {"sources", at_once([this] { return sources_json(flows()); })},
           {"destinations", at_once([this] { return destinations_json(flows()); })},
           {"processes", at_once([this] { return processes_json(flows()); })},

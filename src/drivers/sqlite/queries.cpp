@@ -15,7 +15,7 @@ using core::Result;
 namespace {
 
 std::string select_from(std::string_view table) {
-  return "SELECT seq, id, action, payload, reason, attempts, accepted_at, dead_at FROM " + std::string(table) + " WHERE ";
+  return "SELECT seq, id, action, payload, reason, attempts, accepted_at, dead_at, answer FROM " + std::string(table) + " WHERE ";
 }
 
 Result<DeadLetterRow> read_row(const Statement& row) {
@@ -24,6 +24,7 @@ Result<DeadLetterRow> read_row(const Statement& row) {
   FLEXI_TRY(letter.id, core::MessageId::parse(row.text_view(1)));
   letter.action = row.text(2), letter.payload = row.text(3), letter.reason = row.text(4), letter.attempts = static_cast<unsigned>(row.integer(5));
   letter.accepted_at = core::from_unix_micros(row.integer(6)), letter.dead_at = core::from_unix_micros(row.integer(7));
+  letter.answer = row.text(8);
   return read;
 }
 
@@ -67,7 +68,7 @@ Result<core::DeadLetterPage> list_dead_letters(Connection& connection, std::stri
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
     if (!found) return page;
-    if (page.letters.size() == limit || !budget.take({rows.text_view(3), rows.text_view(4)})) {
+    if (page.letters.size() == limit || !budget.take({rows.text_view(3), rows.text_view(4), rows.text_view(8)})) {
       page.next = last;
       return page;
     }

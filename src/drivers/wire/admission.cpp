@@ -56,14 +56,15 @@ Result<void> read_caller(const Claims& claims, const House& house, bool has_toke
   return core::ok();
 }
 
-Result<void> read_id(const Claims& claims, Admitted& out) {
+Result<void> read_id(const Claims& claims, bool believed, Admitted& out) {
   if (claims.key.data() && claims.own_key.data() && claims.key != claims.own_key) return differ(claims, claims.names.key, "id");
   const auto& caller = out.context.caller;
   const bool queued = claims.from == From::queue;
   out.id_from_caller = claims.key.data() || claims.own_key.data();
   if (claims.peer_id.data() && (claims.door == Door::services || (queued && !out.id_from_caller))) {
     // A broker has scoped the key already; a stranger must not name an administrator's.
-    if (!queued && caller.empty() && claims.peer_id.starts_with('~')) return wrong(claims.names.peer_id, " must not begin with '~'");
+    const bool is_forwarded = believed && (claims.peer_id.starts_with("~user:") || claims.peer_id.starts_with("~key:"));
+    if (!queued && !is_forwarded && caller.empty() && claims.peer_id.starts_with('~')) return wrong(claims.names.peer_id, " must not begin with '~'");
     FLEXI_TRY(out.id, core::MessageId::parse(claims.peer_id, claims.names.peer_id));
   } else if (out.id_from_caller) {
     const bool own = claims.own_key.data();
@@ -178,7 +179,7 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   const bool believed = by_a_broker || claims.from == From::queue;
   FLEXI_TRY(read_via(claims, house, believed, out));
   FLEXI_TRY(read_ack(claims, out));
-  FLEXI_TRY(read_id(claims, out));
+  FLEXI_TRY(read_id(claims, believed, out));
   FLEXI_TRY(read_journey(claims, believed, now, out));
   FLEXI_TRY(read_delay(claims, now, out));
   out.own_call = by_a_broker && !house.peers && claims.peer_id.data();
@@ -220,7 +221,7 @@ void log_failure(runtime::LogSink& log, const Failed& failed, const core::Error&
   if (error.detail.empty() && error.kind != core::ErrorKind::internal && error.kind != core::ErrorKind::unavailable) return;
   log.write(failed.own_call ? runtime::LogLevel::debug : runtime::LogLevel::warning, "request failed",
             {{"action", failed.action},
-             {"id", failed.id},
+             {"id", error.id.empty() ? failed.id : std::string_view(error.id)},
              {"kind", core::to_string(error.kind)},
              {"message", error.message},
              {"detail", error.detail},

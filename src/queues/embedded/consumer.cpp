@@ -4,6 +4,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/redirect_error.hpp>
 
+#include "drivers/wire/service_answer.hpp"
 #include "queues/embedded/worker.hpp"
 #include "runtime/policies/backoff.hpp"
 
@@ -254,6 +255,7 @@ Settlement Consumer::judge(const Message& m, const Error& error) {
     how.due_at = state_.now_micros() + pause.count() * 1000;
   } else {
     how.kind = Settlement::Kind::dead;
+    how.answer = drivers::wire::limited_answer(error.answer, drivers::wire::kMaxStoredAnswerBytes);
   }
   // Its caller is still there and decides what to do about the failure, or has left and was told of one.
   if (m.expires_at && (state_.waiters.has(m.seq) || m.expires_at <= state_.now_micros())) {

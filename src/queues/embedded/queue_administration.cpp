@@ -104,7 +104,7 @@ Result<void> QueueTable::bury_all(Connection& c, std::string_view reason, std::i
       account.in_flight -= rows.integer(1), account.dead_lettered += rows.integer(1);
     }
   }
-  auto letters = c.use("INSERT INTO queue_dead SELECT seq, id, action, payload, accepted_at, attempts, traceparent, caller, id_from_caller, ?1, ?2, hops "
+  auto letters = c.use("INSERT INTO queue_dead SELECT seq, id, action, payload, accepted_at, attempts, traceparent, caller, id_from_caller, ?1, ?2, hops, '' "
                        "FROM queue_messages");
   letters.bind(1, reason).bind(2, now);
   FLEXI_TRY(letters.run());

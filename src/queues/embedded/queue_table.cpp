@@ -81,7 +81,9 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
   ALTER TABLE queue_ids ADD COLUMN filtered INTEGER NOT NULL DEFAULT 0;
   DROP INDEX queue_due;
   CREATE INDEX queue_due ON queue_messages(action, due_at) WHERE due_at > 0;
-)"}};
+)"},
+// The body of the service's last error response.
+{8, R"(ALTER TABLE queue_dead ADD COLUMN answer TEXT NOT NULL DEFAULT '')"}};
 
 #define FLEXI_QUEUE_COLUMNS "seq, id, action, payload, accepted_at, expires_at, attempts, deliveries, traceparent, caller, id_from_caller, hops, untaken, due_at"
 
@@ -310,11 +312,11 @@ Result<void> QueueTable::expire(Connection& c, const Message& m, std::int64_t no
   return end(c, m, core::Receipt::State::expired, "its caller's deadline passed first", m.attempts + m.deliveries > 0, now);
 }
 
-Result<bool> QueueTable::bury(Connection& c, const Message& m, std::int64_t attempts, std::string_view reason, std::int64_t now) {
+Result<bool> QueueTable::bury(Connection& c, const Message& m, std::int64_t attempts, std::string_view reason, std::int64_t now, std::string_view answer) {
   {
-    auto row = c.use("INSERT INTO queue_dead SELECT seq, id, action, payload, accepted_at, ?2, traceparent, caller, id_from_caller, ?3, ?4, hops "
+    auto row = c.use("INSERT INTO queue_dead SELECT seq, id, action, payload, accepted_at, ?2, traceparent, caller, id_from_caller, ?3, ?4, hops, coalesce(?5, '') "
                      "FROM queue_messages WHERE seq = ?1");
-    row.bind(1, m.seq).bind(2, attempts).bind(3, reason).bind(4, now);
+    row.bind(1, m.seq).bind(2, attempts).bind(3, reason).bind(4, now).bind(5, answer);
     FLEXI_TRY(row.run());
   }
   FLEXI_TRY(auto removed, remove(c, m));
@@ -336,7 +338,7 @@ Result<bool> QueueTable::settle(Connection& c, const Message& m, Settlement& how
   }
   switch (kind) {
     case Kind::released: return true;
-    case Kind::dead: return bury(c, m, m.counted() + 1, how.reason, now);
+    case Kind::dead: return bury(c, m, m.counted() + 1, how.reason, now, how.answer);
     case Kind::retry: {
       auto row = c.use("UPDATE queue_messages SET due_at = ?2, attempts = attempts + 1, untaken = ?3, deliveries = 0, reason = ?4 WHERE seq = ?1");
       row.bind(1, m.seq).bind(2, std::max<std::int64_t>(how.due_at, 1)).bind(3, m.untaken).bind(4, std::string_view(how.reason));

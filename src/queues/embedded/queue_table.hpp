@@ -83,6 +83,7 @@ struct Settlement {
   bool maybe_stored = false;       ///< refused: the attempt may have reached the store
   bool filtered = false;           ///< stored: the action's `when` left it out
   std::optional<Kind> became{};    ///< set by settle(): `if_accepted`, where that held
+  std::string answer{};            ///< dead: DeadLetter::answer
 };
 
 /// The queue's tables and every statement on them. Sequence numbers and the ledger's changes since the last flush()
@@ -146,7 +147,8 @@ class QueueTable {
   core::Result<bool> insert_id(drivers::sqlite::Connection& c, const Message& message, std::int64_t digest);
   core::Result<bool> take_back(drivers::sqlite::Connection& c, Message& message);
   core::Result<bool> remove(drivers::sqlite::Connection& c, const Message& message);
-  core::Result<bool> bury(drivers::sqlite::Connection& c, const Message& message, std::int64_t attempts, std::string_view reason, std::int64_t now);
+  core::Result<bool> bury(drivers::sqlite::Connection& c, const Message& message, std::int64_t attempts, std::string_view reason, std::int64_t now,
+                          std::string_view answer = {});
   core::Result<void> expire(drivers::sqlite::Connection& c, const Message& message, std::int64_t now);
   core::Result<void> end(drivers::sqlite::Connection& c, const Message& message, core::Receipt::State state, std::string_view reason, bool doubt, std::int64_t now);
   LedgerLine& line(std::string_view action);

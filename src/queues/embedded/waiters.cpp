@@ -26,6 +26,7 @@ void Waiters::complete(const Waiter& waiter, const core::Result<core::Reply>& re
   core::Reply copy;  // a Reply can't be copied: it may hold a stream, which no queued action's has
   copy.message = result.value().message, copy.data = result.value().data, copy.next = result.value().next;
   copy.duplicate = result.value().duplicate, copy.way = result.value().way, copy.remarks = result.value().remarks;
+  copy.extra = result.value().extra;
   waiter->complete(std::move(copy));
 }
 

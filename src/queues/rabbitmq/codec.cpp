@@ -5,7 +5,9 @@
 
 #include "core/hops.hpp"
 #include "drivers/wire/body_text.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "queues/driver_names.hpp"
 #include "runtime/text/json.hpp"
 
@@ -153,7 +155,9 @@ Result<Message> write_request(const core::Request& request, const core::CallCont
   if (request.id_from_caller) m.set(headers::kKey, request.id.str());
   if (context.trace.valid()) m.set(headers::kTrace, context.trace.to_traceparent());
   if (!context.hops.empty()) m.set(headers::kHops, context.hops);
-  if (!context.caller.empty()) m.set(headers::kCaller, context.caller);
+  auto caller = split_caller(context.caller);
+  if (!caller.name.empty()) m.set(headers::kCaller, std::move(caller.name));
+  if (!caller.email.empty()) m.set(headers::kCallerEmail, std::move(caller.email));
   if (transient && !context.client.empty()) m.set(headers::kClient, context.client);
   if (!stored) return m;  // what was accepted never expires
   const auto patience = std::min(context.remaining(), options.max_wait);
@@ -189,6 +193,7 @@ Result<Job> read_job(std::string_view action, Message& message, const AmqpOption
   FLEXI_TRY(auto admitted, admit(claims, kListener));
   std::move(admitted).complete(job.request, job.context);
   job.context.caller = text_or(message, headers::kCaller);
+  if (auto* email = message.text(headers::kCallerEmail); email && job.context.caller.starts_with("user:")) job.context.caller += ":" + *email;
   note_hop(job.context);  // of this attempt: the message itself keeps the hops that it was published with
   return job;
 }
@@ -204,6 +209,8 @@ House house_of_requests(const AmqpOptions& options, std::string admin_token) {
 
 Result<Job> read_handle_request(Message& message, const AmqpOptions& options, const House& house) {
   Job job;
+  // Anybody can set app_id, so it does not entitle a request to another caller's id.
+  if (message.message_id.starts_with('~')) message.message_id.clear();
   ensure_id(message);
   std::string buffer;
   FLEXI_TRY(const auto text, text_of(message, options, buffer));
@@ -222,6 +229,7 @@ Result<Job> read_handle_request(Message& message, const AmqpOptions& options, co
   }
   FLEXI_TRY(auto admitted, admit(claims, house));
   std::move(admitted).complete(job.request, job.context);
+  job.request.id_from_caller |= !job.context.bearer.empty();  // so that a `message_id` is scoped to its user like a key
   note_hop(job.context);
   return job;
 }
@@ -231,9 +239,10 @@ Message write_reply(const Result<core::Reply>& result) {
   m.content_type = "application/json";
   m.app_id = kOurs;
   m.delivery_mode = 1;
+  if (const auto id = response_id(result, {}); !id.empty()) m.set(headers::kId, std::string(id));
   if (result) {
     auto& reply = result.value();
-    append_envelope(m.body, false, reply.message, reply.data, reply.next);
+    append_reply(m.body, reply);
     if (reply.duplicate) m.set(headers::kDuplicate, std::string("true"));
     if (!reply.way.empty()) m.set(headers::kWay, reply.way);
     if (!reply.token.empty()) m.set(headers::kToken, reply.token);
@@ -241,7 +250,8 @@ Message write_reply(const Result<core::Reply>& result) {
     return m;
   }
   auto& error = result.error();
-  append_envelope(m.body, true, error.message, {}, {});
+  append_error(m.body, error);
+  if (!error.answer.empty() && !is_envelope(error.answer)) m.set(headers::kAnswerIn, std::string("data"));
   m.set(headers::kError, std::string(core::to_string(error.kind)));
   if (error.sent == core::Sent::maybe) m.set(headers::kSent, std::string("maybe"));
   if (error.retry_after) m.set(headers::kRetryAfter, std::int64_t{error.retry_after->count()});
@@ -257,6 +267,7 @@ Result<core::Reply> read_reply(const Message& message) {
     reply.message = std::move(e.message);
     reply.data = std::move(e.data);
     reply.next = std::move(e.next);
+    reply.extra = extra_of(message.body);
     reply.duplicate = text_or(message, headers::kDuplicate) == "true";
     reply.way = text_or(message, headers::kWay);
     reply.token = text_or(message, headers::kToken);
@@ -267,6 +278,7 @@ Result<core::Reply> read_reply(const Message& message) {
   error.kind = core::error_kind_from(text_or(message, headers::kError)).value_or(ErrorKind::internal);
   error.message = std::move(e.message);
   error.answered = true;
+  error.answer = message.text(headers::kAnswerIn) ? std::move(e.data) : answer_of(message.body, error.message);
   error.sent = text_or(message, headers::kSent) == "maybe" ? core::Sent::maybe : core::Sent::no;
   if (const auto after = message.number(headers::kRetryAfter)) error.retry_after = std::chrono::milliseconds(std::clamp<std::int64_t>(*after, 0, 86'400'000));
   return error;
@@ -290,6 +302,8 @@ Message for_dead_letter(std::string_view action, Message m, const core::Error& e
   m.erase(headers::kAttempt);
   m.erase(headers::kAuthorization);
   m.set(headers::kAttempts, attempts);
+  if (error.answer.empty()) m.erase(headers::kAnswer);
+  else m.set(headers::kAnswer, limited_answer(error.answer, kMaxStoredAnswerBytes));
   m.set(headers::kDeadAt, now_micros());
   if (may_hold_password(action, m)) m.body = kWithheld;
   return m;
@@ -303,7 +317,7 @@ Message for_put_back(Message m) {
 
 Message for_replay(Message m) {
   for (auto name : {headers::kAttempt, headers::kAttempts, headers::kReason, headers::kError, headers::kDeadAt, headers::kFirstAt, headers::kDeadline, headers::kTimeout,
-                    headers::kUntaken, headers::kPutBack})
+                    headers::kUntaken, headers::kPutBack, headers::kAnswer})
     m.erase(name);
   erase_notes(m);
   // What has none, or none of ours, gets one for good: letters that look alike are messages apart.
@@ -350,6 +364,7 @@ core::DeadLetter read_dead_letter(std::string_view action, const std::string& qu
   letter.accepted_at = accepted == 0 ? letter.dead_at : core::from_unix_micros(accepted);
   if (auto* reason = message.text(headers::kReason); reason && message.number(headers::kDeadAt)) {
     letter.reason = text_or(message, headers::kError, "internal") + ": " + *reason;
+    letter.answer = answer_of(said(message, headers::kAnswer), *reason);
   } else {
     const auto why = message.death_reason.empty() ? text_or(message, "x-first-death-reason", "unknown") : message.death_reason;
     if (why == "delivery_limit") letter.reason = "internal: delivered again and again without an answer: who handles it dies of it (delivery_limit)";

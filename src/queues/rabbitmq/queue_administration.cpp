@@ -189,7 +189,7 @@ core::awaitable<Result<core::DeadLetterPage>> QueueAdministration::list(unsigned
   core::DeadLetterPage page;
   runtime::PageBudget budget;
   std::size_t fits = 0;
-  while (fits < found.size() && fits < limit && budget.take({found[fits].payload, found[fits].reason})) ++fits;
+  while (fits < found.size() && fits < limit && budget.take({found[fits].payload, found[fits].reason, found[fits].answer})) ++fits;
   if (found.size() > fits) {
     found.resize(fits);
     const auto last = place_of(found.back());

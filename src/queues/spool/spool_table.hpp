@@ -63,7 +63,8 @@ struct Adopted {
 };
 core::Result<Adopted> adopt(drivers::sqlite::Connection& c, const std::string& file);
 
-inline constexpr std::string_view kDeadLetters = "spool_dead";  ///< their table, for drivers/sqlite/queries.hpp
+/// Their table, for drivers/sqlite/queries.hpp, which also reads a service's `answer`. These have reached no service.
+inline constexpr std::string_view kDeadLetters = "(SELECT *, '' AS answer FROM spool_dead)";
 /// What went out of the dead letters, and came into the spool for it.
 struct Replayed {
   Held letters;

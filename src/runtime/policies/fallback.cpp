@@ -106,6 +106,7 @@ core::awaitable<core::Result<core::Reply>> Fallback::handle(core::Request reques
       }
       auto& error = result.error();
       if (error.sent == Sent::maybe) sent = Sent::maybe, begun |= !error.declined;
+      if (telling) telling->outage |= error.outage;
       // "Not here" of one way says less than "down" of another; and the way that it is bound to speaks for itself.
       const bool tells_more = !telling || bound || (telling->kind == ErrorKind::unimplemented && error.kind != ErrorKind::unimplemented);
       if (error.sent == Sent::maybe && (idempotent_ == Idempotent::no || error.unrepeatable)) bound = i, unrepeatable |= error.unrepeatable;

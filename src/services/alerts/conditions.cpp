@@ -74,10 +74,23 @@ void add_ends(const dom::object& system, const std::string& kind, const std::str
   }
 }
 
+/// Custom services whose calls all end in a lost connection or a 502.
+void add_outages(const dom::object& system, std::vector<Condition>& all) {
+  const auto destinations = rows_of(system, "destinations");
+  for (auto& row : rows_of(system, "outages")) {
+    const auto action = text_of(row, "action");
+    const auto is_reported = [&action](auto& destination) { return text_of(destination, "label") == action && text_of(destination, "state") == "failing"; };
+    if (std::ranges::none_of(destinations, is_reported))
+      all.push_back({"outage: " + action, "the service of " + action + " is down: " + text_of(row, "because")});
+  }
+}
+
 /// Whether another alert already says why the messages of this action or destination wait.
 bool is_explained(const dom::object& system, const std::string& label, const Fill& fill, const std::vector<Condition>& failures) {
   for (auto& row : rows_of(system, "destinations"))
     if (text_of(row, "label") == label && (text_of(row, "state") == "failing" || is_paused_by_receiver(row))) return true;
+  for (auto& row : rows_of(system, "outages"))
+    if (text_of(row, "action") == label) return true;
   const bool is_built_in = label == "log" || label == "mail";
   return std::ranges::any_of(failures, [&](const Condition& failure) {
     const auto& cause = failure.cause;
@@ -168,6 +181,7 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
     const auto failures = all;
     add_ends(root, "source", " can't be read from ", all);
     add_ends(root, "destination", " can't be delivered to ", all);
+    add_outages(root, all);
     add_queue(root, options, fill, failures, all);
     add_open_decisions(root, all);
     add_retained_wal(root, options.retained_bytes, all);

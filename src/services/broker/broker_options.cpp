@@ -55,6 +55,9 @@ Problems RouteOptions::validate() const {
 void BrokerOptions::describe(runtime::OptionVisitor& v) {
   v.field("attempt_timeout", attempt_timeout, "Time for one transport while another remains to be tried; 0: all of the caller's remaining time", {.least = 0});
   v.field("max_payload_bytes", max_payload_bytes, "Largest payload, as JSON, on any transport; every service must accept this much", {.least = 1024, .most = 1 << 28});
+  v.field("keep_answers", keep_answers, "How long a custom service's answer is kept in memory for repeats of its idempotency key; 0: every repeat calls the service",
+          {.least_bare = runtime::kForgetsByAge, .least = 0, .most = std::chrono::hours(365 * 24)});
+  v.field("max_kept_answer_bytes", max_kept_answer_bytes, "Memory for these answers; the oldest are evicted first", {.least = 1024});
   v.group("auth", "Routing of logins", auth);
   v.group("log", "Routing of log entries", log);
   v.group("mail", "Routing of mails", mail);

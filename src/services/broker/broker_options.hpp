@@ -39,6 +39,8 @@ struct BrokerOptions {
   RouteOptions custom{};  ///< for custom actions that bring no options of their own
   std::chrono::milliseconds attempt_timeout{0};
   std::int64_t max_payload_bytes = 1 << 20;
+  std::chrono::milliseconds keep_answers = std::chrono::hours(24);
+  std::int64_t max_kept_answer_bytes = 32 << 20;
   runtime::policies::RateLimitOptions rate_limit{};
   runtime::policies::ConcurrencyLimitOptions concurrency{};
   runtime::policies::RetryOptions retry{};

@@ -5,6 +5,7 @@
 
 #include "runtime/policies/action_router.hpp"
 #include "runtime/policies/instrumented.hpp"
+#include "services/broker/key_scope.hpp"
 #include "services/broker/payload_digest.hpp"
 
 namespace flexi::services::broker {
@@ -163,9 +164,9 @@ class Composed final : public ComposedBroker {
   }
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
-    return instrumented_.handle(std::move(request), std::move(context));
+    return scoped_.handle(std::move(request), std::move(context));
   }
-  core::Handler* services() override { return services_ ? &services_->counted : nullptr; }
+  core::Handler* services() override { return services_ ? &services_->scoped : nullptr; }
   std::shared_ptr<void> replace(std::vector<BrokerAction> actions) override {
     auto before = routes_;
     set(std::move(actions));
@@ -182,6 +183,7 @@ class Composed final : public ComposedBroker {
     SharedPolicy<policies::RateLimit> limited;
     RequestsOnly requests;
     SharedPolicy<policies::Instrumented> counted;
+    KeyScope scoped{counted};
   };
 
   void set(std::vector<BrokerAction> actions) {
@@ -200,6 +202,7 @@ class Composed final : public ComposedBroker {
   policies::RateLimit rate_limit_;
   RequestsOnly requests_;
   policies::Instrumented instrumented_;
+  KeyScope scoped_{instrumented_};
   std::optional<KeyedServices> keyed_;
   std::optional<ServicesEntrance> services_;
   std::shared_ptr<Routes> routes_;

@@ -3,10 +3,12 @@
 
 #include <algorithm>
 
+#include "core/caller_name.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/refused_json.hpp"
 #include "runtime/text/trace_json.hpp"
+#include "services/broker/key_scope.hpp"
 
 namespace flexi::services::broker {
 
@@ -171,7 +173,8 @@ core::awaitable<Result<Reply>> ReceiptService::handle(core::Request request, cor
   FLEXI_CO_TRY(auto given, core::MessageId::parse(text));
 
   std::vector<core::MessageId> ids;
-  if (!context.caller.empty() && !text.starts_with('~'))
+  if (core::is_user_or_key(context.caller) && !text.starts_with('~')) ids.push_back(scoped_id(text, context.caller));
+  else if (!context.caller.empty() && !text.starts_with('~'))
     if (auto scoped = core::MessageId::from_key(text, context.caller)) ids.push_back(std::move(scoped).value());
   ids.push_back(given);
   Search search;

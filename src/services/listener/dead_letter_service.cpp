@@ -30,6 +30,7 @@ void write_letter(JsonWriter& json, const core::DeadLetter& letter) {
     json.field("payload_base64", bytes);
   }
   json.field("reason", letter.reason).field("attempts", letter.attempts).field("accepted_at", core::to_rfc3339(letter.accepted_at));
+  if (runtime::is_json(letter.answer)) json.key("answer").raw(letter.answer);
   json.field("dead_at", core::to_rfc3339(letter.dead_at)).end_object();
 }
 

@@ -58,7 +58,7 @@ void select_newest(std::vector<MergeInput>& inputs, unsigned limit) {
     }
     if (!newest) return;
     const auto& letter = newest->page.letters[newest->used];
-    if (!budget.take({letter.payload, letter.reason})) return;
+    if (!budget.take({letter.payload, letter.reason, letter.answer})) return;
     ++newest->used;
   }
 }

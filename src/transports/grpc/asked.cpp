@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/caller.hpp"
 
 namespace flexi::transports::grpc {
 
@@ -62,9 +63,12 @@ Metadata write_metadata(const core::Request& request, const core::CallContext& c
     metadata.add(keys::kAcceptedAt, std::string_view(text, static_cast<std::size_t>(end - text)));
   }
   if (!context.hops.empty()) metadata.add(keys::kHops, context.hops);
+  const auto caller = caller_for_service(request, context);
+  if (!caller.name.empty()) metadata.add("x-flexi-caller", caller.name);
+  if (!caller.email.empty()) metadata.add("x-flexi-caller-email", caller.email);
   if (!process_key.empty()) metadata.add(keys::kProcessKey, process_key);
   if (request.action == core::actions::kAuth && !context.client.empty()) metadata.add(keys::kClient, context.client);
-  if (!token.empty() && (core::is_administrative(request.action) || !context.caller.empty())) metadata.add(keys::kAuthorization, "Bearer " + token);
+  if (!token.empty() && needs_admin_token(request, context)) metadata.add(keys::kAuthorization, "Bearer " + token);
   return metadata;
 }
 

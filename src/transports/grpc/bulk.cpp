@@ -124,6 +124,7 @@ class Bulk {
     if (entry->expired && !*result) {
       auto late = runtime::cancelled_error(core::Sent::maybe);
       late.way = std::move(result->error().way);
+      late.id = std::move(result->error().id);
       result.emplace(std::move(late));
     }
     running_.erase(entry);

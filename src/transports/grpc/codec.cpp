@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/grpc/account.hpp"
@@ -209,7 +210,8 @@ void write_reply(v1::Reply& message, core::Reply reply, const std::string& id, s
   message.set_way(std::move(reply.way));
   message.set_token(std::move(reply.token));
   message.set_remarks(std::move(reply.remarks));
-  message.set_id(id);
+  message.set_extra(std::move(reply.extra));
+  message.set_id(reply.id.empty() ? id : reply.id);
 }
 
 core::Result<core::Reply> take_reply(v1::Reply& message) {
@@ -224,6 +226,7 @@ core::Result<core::Reply> take_reply(v1::Reply& message) {
   reply.way = std::move(*message.mutable_way());
   reply.token = std::move(*message.mutable_token());
   reply.remarks = std::move(*message.mutable_remarks());
+  reply.extra = drivers::wire::extra_of(message.extra());
   return reply;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include "drivers/wire/service_answer.hpp"
 #include "google/rpc/error_details.pb.h"
 #include "transports/grpc/codec.hpp"
 #include "transports/grpc/method.hpp"
@@ -12,6 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::string_view kDomain = "flexiconnect";
+constexpr std::size_t kMaxAnswerBytes = 4096;  // clients refuse more than 8 KiB of trailers, and these are in base64
 
 /// Reasons are capitals, as google.aip.dev/193 asks.
 std::string reason_of(core::ErrorKind kind) {
@@ -53,7 +55,10 @@ void write_error(::google::rpc::Status& message, const core::Error& error, const
   if (error.sent == core::Sent::maybe) (*info.mutable_metadata())["sent"] = "maybe";
   if (error.declined) (*info.mutable_metadata())["declined"] = "true";
   if (!error.way.empty()) (*info.mutable_metadata())["way"] = error.way;
-  if (!id.empty()) (*info.mutable_metadata())["id"] = id;
+  if (!id.empty()) (*info.mutable_metadata())["id"] = error.id.empty() ? id : error.id;
+  // The message is sent twice, once percent-encoded.
+  const auto room = kMaxAnswerBytes - std::min(4 * error.message.size(), kMaxAnswerBytes);
+  if (!error.answer.empty()) (*info.mutable_metadata())["answer"] = drivers::wire::limited_answer(error.answer, room);
   message.add_details()->PackFrom(info);
   if (!error.retry_after && error.kind != core::ErrorKind::overloaded) return;
   ::google::rpc::RetryInfo retry;
@@ -90,6 +95,7 @@ core::Error error_from(const ClientResult& result) {
         const auto known = info.metadata().find("sent");
         error.sent = known != info.metadata().end() && known->second == "maybe" ? core::Sent::maybe : core::Sent::no;
         error.declined = info.metadata().contains("declined");
+        if (info.metadata().contains("answer")) error.answer = drivers::wire::answer_of(info.metadata().at("answer"), error.message);
       } else if (any.UnpackTo(&retry)) {
         // A peer's figures: more than a day is no advice.
         const auto seconds = retry.retry_delay().seconds();

@@ -89,7 +89,7 @@ std::string write_own_reply(ServerCall&, core::Reply reply, const Asking& asking
 /// The answer of the Go system's logger has one word for every success; the rest stands in the trailers.
 std::string write_log_response(ServerCall& call, core::Reply reply, const Asking& asking) {
   auto& trailers = call.trailing_metadata();
-  trailers.add(keys::kId, asking.id);
+  trailers.add(keys::kId, reply.id.empty() ? asking.id : reply.id);
   if (!reply.way.empty()) trailers.add(keys::kWay, reply.way);
   if (reply.duplicate) trailers.add(keys::kDuplicate, "true");
   ::logs::LogResponse proto;

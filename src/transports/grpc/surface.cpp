@@ -26,6 +26,7 @@ void log_failure(const Surface& surface, const Asking& asking, const core::Error
 }
 
 Status refuse(const Surface& surface, ServerCall& call, Asking asking, const core::Error& error) {
+  if (!error.id.empty()) asking.id = error.id;
   if (asking.id.empty()) {
     auto claims = claims_of(call);
     claims.door = Door::services;

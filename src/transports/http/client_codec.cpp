@@ -6,7 +6,9 @@
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/body_text.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/http/response.hpp"
@@ -57,6 +59,9 @@ void append_request(std::string& out, const PeerHeader& peer, const core::Reques
   if (peer.foreign()) {
     header(out, "Accept", kJsonType);
     header(out, "X-Flexi-Action", request.action);
+    const auto caller = split_caller(context.caller);
+    if (!caller.name.empty()) header(out, "X-Flexi-Caller", caller.name);
+    if (!caller.email.empty()) header(out, "X-Flexi-Caller-Email", caller.email);
   }
   if (request.id_from_caller || (peer.foreign() && !request.id.empty())) header(out, "Idempotency-Key", request.id.str());
   if (request.ack) header(out, "X-Flexi-Ack", core::to_string(*request.ack));
@@ -69,7 +74,7 @@ void append_request(std::string& out, const PeerHeader& peer, const core::Reques
     if (request.action == actions::kAuth && !context.client.empty()) header(out, "X-Flexi-Client", context.client);
   }
   if (context.trace.valid()) header(out, "traceparent", context.trace.to_traceparent());
-  if (!peer.token.empty() && (core::is_administrative(request.action) || !context.caller.empty())) header(out, "Authorization", "Bearer " + peer.token);
+  if (!peer.token.empty() && needs_admin_token(request, context)) header(out, "Authorization", "Bearer " + peer.token);
   out += "\r\n";
   out += body;
 }
@@ -117,6 +122,8 @@ core::Result<core::Reply> read_foreign_reply(const bhttp::response<bhttp::string
   const auto with_answer = [&](core::Error error) {
     constexpr std::size_t kKeptBodyBytes = 1024;
     if (peer == Peer::webhook) error.status = status, error.detail = body.substr(0, kKeptBodyBytes);
+    // Text with a 5xx is a proxy's page or a stack trace, which is not meant for callers.
+    else if (status / 100 == 4 || runtime::is_json(body)) error.answer = answer_of(body, error.message);
     return error;
   };
   if (status < 200 || status >= 300) return with_answer(read_failure(message, envelope));
@@ -131,6 +138,8 @@ core::Result<core::Reply> read_foreign_reply(const bhttp::response<bhttp::string
     reply.message = std::move(envelope.value().message);
     reply.data = std::move(envelope.value().data);
     reply.next = std::move(envelope.value().next);
+    reply.extra = extra_of(body);
+    if (reply.message.empty() && reply.data.empty() && !is_envelope(body)) reply.data = body;  // its `message` is not a string
   } else if (!is_blank(body) && (peer != Peer::webhook || runtime::is_json(body))) {
     if (!runtime::is_json(body)) {
       auto error = core::internal("the service's answer is not JSON", text ? message.body().substr(0, 200) : text.error().message);

@@ -179,11 +179,12 @@ asio::awaitable<void> Connection::invoke(Plan* plan, Call* call, std::optional<c
   if (call->cancelled == Cancelled::no) co_return;
   co_await asio::this_coro::reset_cancellation_state(asio::enable_terminal_cancellation());
   if (result->value()) co_return;
-  auto way = std::move(result->value().error().way);
+  auto cause = std::move(result->value().error());
   if (call->cancelled == Cancelled::stopping) result->emplace(core::unavailable("the server is stopping"));
   else result->emplace(core::deadline_exceeded("the request was not answered in time"));
   result->value().error().sent = core::Sent::maybe;
-  result->value().error().way = std::move(way);
+  result->value().error().way = std::move(cause.way);
+  result->value().error().id = std::move(cause.id);
 }
 
 asio::awaitable<void> Connection::run_one(ParallelCall* parallel, asio::cancellation_signal* signal) {

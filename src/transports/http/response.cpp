@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
@@ -118,7 +119,7 @@ Answer error_answer(const core::Error& error, int status) {
     answer.header("Retry-After", std::to_string(std::max<std::int64_t>(seconds, 1)));
   }
   if (status == 401) answer.header("WWW-Authenticate", "Bearer");
-  append_envelope(answer.body, true, error.message, {}, {});
+  append_error(answer.body, error);
   return answer;
 }
 

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "transports/driver_names.hpp"
 
@@ -185,10 +186,11 @@ Answer ServerCodec::answer(const Plan& plan, const core::Result<core::Reply>& re
     } else {
       // Over RPC the remote method's own text would be the answer; this call's is always the same.
       const bool logged = plan.target == Target::log_grpc && !reply.way.starts_with("amqp");
-      append_envelope(answer.body, false, logged ? "logged" : reply.message, reply.data, reply.next);
+      if (logged) append_envelope(answer.body, false, "logged", reply.data, reply.next);
+      else append_reply(answer.body, reply);
     }
   }
-  if (is_contract_call(plan.target)) answer.header("X-Flexi-Id", plan.id.str());
+  if (is_contract_call(plan.target)) answer.header("X-Flexi-Id", response_id(result, plan.id.str()));
   if (!plan.ignored.empty()) answer.header("X-Flexi-Ignored", plan.ignored);
   answer.headers += plan.cors;
   return answer;

@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/content.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/http/client_codec.hpp"
@@ -80,6 +81,8 @@ core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, cons
   header("Idempotency-Key", request.id.str());
   header("X-Flexi-Id", request.id.str());
   header("X-Flexi-Action", request.action.substr(0, request.action.find('@')));  // of a queue with a name for each destination
+  // Without the e-mail address: a receiver may be a third party.
+  if (const auto caller = split_caller(context.caller); !caller.name.empty()) header("X-Flexi-Caller", caller.name);
   if (!content.key.empty()) header("X-Flexi-Key", content.key);
   if (request.accepted_at != core::Timestamp{}) header("X-Flexi-Accepted-At", core::to_rfc3339(request.accepted_at));
   if (context.trace.valid()) header("traceparent", context.trace.to_traceparent());

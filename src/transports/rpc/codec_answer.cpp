@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Answers, both ways.
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "transports/rpc/codec.hpp"
 
@@ -63,7 +64,8 @@ void write_reply(schema::Reply::Builder out, ObjectType object, std::string_view
   if (!reply.way.empty()) out.setWay(text(reply.way));
   if (!reply.token.empty()) out.setToken(text(reply.token));
   if (!reply.remarks.empty()) out.setRemarks(text(reply.remarks));
-  out.setId(text(id));
+  if (!reply.extra.empty()) out.setExtra(text(reply.extra));
+  out.setId(text(reply.id.empty() ? id : reply.id));
   out.setDuplicate(reply.duplicate);
 }
 
@@ -72,6 +74,7 @@ void write_reply(schema::Reply::Builder out, ObjectType object, std::string_view
 capnp::MessageSize size_of(const core::Result<core::Reply>& result) {
   std::size_t texts = result ? result.value().message.size() + result.value().data.size() + result.value().next.size() + result.value().way.size() + result.value().token.size() + result.value().remarks.size()
                              : result.error().message.size();
+  texts += result ? result.value().extra.size() : result.error().answer.size();
   return {texts / sizeof(capnp::word) + 64, 1};
 }
 
@@ -89,7 +92,8 @@ void write_failure(schema::Failure::Builder failure, const core::Error& error, c
   failure.setSentMaybe(error.sent == core::Sent::maybe);
   failure.setDeclined(error.declined);
   if (!error.way.empty()) failure.setWay(text(error.way));
-  if (!id.empty()) failure.setId(text(id));
+  if (!id.empty()) failure.setId(text(error.id.empty() ? id : error.id));
+  if (!error.answer.empty()) failure.setAnswer(text(error.answer));
 }
 
 core::Error read_failure(schema::Failure::Reader failure) {
@@ -101,6 +105,7 @@ core::Error read_failure(schema::Failure::Reader failure) {
   if (failure.getRetryAfterMs() > 0) error.retry_after = std::chrono::milliseconds(failure.getRetryAfterMs());
   error.sent = failure.getSentMaybe() ? core::Sent::maybe : core::Sent::no;
   error.declined = failure.getDeclined();
+  error.answer = answer_of(view(failure.getAnswer()), error.message);
   error.answered = !failure.getGoingAway();
   return error;
 }
@@ -123,6 +128,7 @@ core::Result<core::Reply> read_answer(schema::Answer::Reader answer) {
   reply.way = text(ok.getWay());
   reply.token = text(ok.getToken());
   reply.remarks = text(ok.getRemarks());
+  reply.extra = extra_of(view(ok.getExtra()));
   reply.duplicate = ok.getDuplicate();
   return reply;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/rpc/codec.hpp"
@@ -259,9 +260,12 @@ void write_metadata(schema::Metadata::Builder out, const core::Request& request,
   if (request.ack) out.setAck(*request.ack == core::Ack::accepted ? schema::Ack::ACCEPTED : schema::Ack::STORED);
   if (context.has_deadline()) out.setTimeoutMs(context.remaining().count());
   if (context.trace.valid()) out.setTraceparent(text(context.trace.to_traceparent()));
-  if (!shown.token.empty() && (core::is_administrative(request.action) || !context.caller.empty()))
+  if (!shown.token.empty() && needs_admin_token(request, context))
     out.setAuthorization(text("Bearer " + std::string(shown.token)));
   if (request.accepted_at != core::Timestamp{}) out.setAcceptedAtMicros(core::to_unix_micros(request.accepted_at));
+  const auto caller = caller_for_service(request, context);
+  if (!caller.name.empty()) out.setCaller(text(caller.name));
+  if (!caller.email.empty()) out.setCallerEmail(text(caller.email));
   if (!context.hops.empty()) out.setHops(text(context.hops));
   if (request.action == actions::kAuth && !context.client.empty()) out.setClient(text(context.client));
   if (!shown.process_key.empty()) out.setProcessKey(capnp::Text::Reader(shown.process_key.data(), shown.process_key.size()));

@@ -139,6 +139,7 @@ asio::awaitable<void> ServerConnection::run_call(std::shared_ptr<ServerConnectio
                                                          : core::deadline_exceeded("the request was not answered in time");
       error.sent = core::Sent::maybe;
       error.way = std::move(result->error().way);
+      error.id = std::move(result->error().id);
       result.emplace(std::move(error));
     }
   }

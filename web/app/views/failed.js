@@ -88,6 +88,7 @@ export function mount(root, { query: first }) {
     return h("li", { className: "letter", "data-id": letter.id },
       h("div", { className: "letter-what" },
         h("p", { className: "reason" }, String(letter.reason)),
+        ...(letter.answer === undefined ? [] : [h("p", { className: "hint mono clip", dir: "auto" }, JSON.stringify(letter.answer).slice(0, previewed))]),
         h("p", { className: "preview clip", dir: "auto" }, payload.slice(0, previewed)),
         h("p", { className: "hint letter-facts" }, h("span", { className: "tag" }, String(letter.action)),
           h("span", {}, words.attempts(letter.attempts)), h("span", {}, `${words.accepted} `, time(letter.accepted_at)), h("span", {}, `${words.dead} `, time(letter.dead_at)),

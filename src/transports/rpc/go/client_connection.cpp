@@ -5,7 +5,9 @@
 #include <boost/asio/post.hpp>
 
 #include "core/timestamp.hpp"
+#include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
+#include "drivers/wire/service_answer.hpp"
 #include "runtime/net/balancer.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/rpc/go/gob_shape.hpp"
@@ -102,6 +104,7 @@ GobReader::Step GoConnection::read_answer() {
     step = read_message(reader_, answer);
     reply = {std::string(answer.message), std::string(answer.data),   std::string(answer.next), std::string(answer.login_token), answer.duplicate, false,
              std::string(answer.way),     std::string(answer.remarks)};
+    reply.extra = extra_of(answer.extra);
   }
   if (step == GobReader::Step::need_more || step == GobReader::Step::malformed) return step;
   auto& call = *found->second;
@@ -165,8 +168,11 @@ void GoConnection::write(std::uint64_t seq, const core::Request& request, const 
   const auto& shown = shared_.shown;
   ActionCall call{.action = request.action, .payload = payload, .id = request.id.str()};
   if (request.ack) call.ack = core::to_string(*request.ack);
-  if (core::is_administrative(request.action) || !context.caller.empty()) call.token = shown.token;
+  if (needs_admin_token(request, context)) call.token = shown.token;
   if (context.has_deadline()) call.timeout_ms = std::max<std::int64_t>(context.remaining().count(), 1);  // 0 is the server's default
+  const auto caller = caller_for_service(request, context);
+  call.caller = caller.name;
+  call.caller_email = caller.email;
   call.trace = trace;
   call.hops = context.hops;
   if (request.action == actions::kAuth) call.client = context.client;

@@ -47,7 +47,8 @@ class JsonCodec final : public ServerCodec {
   void answer(std::string& out, const CallHead& head, const ActionReply& reply) override {
     runtime::JsonWriter result;
     result.begin_object();
-    for (auto& member : ActionReply::members()) std::visit([&](auto at) { result.field(member.name, reply.*at); }, member.at);
+    for (auto& member : ActionReply::members())
+      if (member.name != "Extra" || !reply.extra.empty()) std::visit([&](auto at) { result.field(member.name, reply.*at); }, member.at);
     write(out, head, result.end_object().take(), "null");
   }
   void refuse(std::string& out, const CallHead& head, std::string_view message, const FailureBody&) override {

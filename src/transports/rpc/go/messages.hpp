@@ -86,10 +86,11 @@ struct ActionCall {
   std::string_view trace, hops, client, process_key;
   std::int64_t accepted_at_micros = 0;
   bool id_from_caller = false;
+  std::string_view caller{}, caller_email{};  ///< for a custom service; never read here
 
   static constexpr std::int64_t kId = 67;
   static constexpr std::string_view kName = "ActionCall";
-  static constexpr std::array<Member<ActionCall>, 13> members() {
+  static constexpr std::array<Member<ActionCall>, 15> members() {
     using A = ActionCall;
     return {{{"Action", &A::action},
              {"Payload", &A::payload},
@@ -103,18 +104,20 @@ struct ActionCall {
              {"Client", &A::client},
              {"ProcessKey", &A::process_key},
              {"AcceptedAtMicros", &A::accepted_at_micros},
-             {"IdFromCaller", &A::id_from_caller}}};
+             {"IdFromCaller", &A::id_from_caller},
+             {"Caller", &A::caller},
+             {"CallerEmail", &A::caller_email}}};
   }
 };
 
 struct ActionReply {
   std::string_view message, data, id, way;
   bool duplicate = false;
-  std::string_view next, login_token, remarks;
+  std::string_view next, login_token, remarks, extra{};
 
   static constexpr std::int64_t kId = 68;
   static constexpr std::string_view kName = "ActionReply";
-  static constexpr std::array<Member<ActionReply>, 8> members() {
+  static constexpr std::array<Member<ActionReply>, 9> members() {
     using A = ActionReply;
     return {{{"Message", &A::message},
              {"Data", &A::data},
@@ -123,7 +126,8 @@ struct ActionReply {
              {"Duplicate", &A::duplicate},
              {"Next", &A::next},
              {"LoginToken", &A::login_token},
-             {"Remarks", &A::remarks}}};
+             {"Remarks", &A::remarks},
+             {"Extra", &A::extra}}};
   }
 };
 

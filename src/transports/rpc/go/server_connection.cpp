@@ -5,6 +5,8 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "drivers/wire/service_answer.hpp"
+
 namespace flexi::transports::rpc::go {
 
 namespace asio = boost::asio;
@@ -160,7 +162,9 @@ void GoServerConnection::finish(const Call& call, core::Result<core::Reply>& res
   const bool stored_here = call.action == core::actions::kLog && (call.takes == Takes::log || call.plan.object != ObjectType::broker);
   const auto words = stored_here ? "Processed payload via RPC:" + call.plan.log_name : reply.message;
   if (call.takes == Takes::log) codec_->answer(stream_.output(), call.head, words);
-  else codec_->answer(stream_.output(), call.head, ActionReply{words, reply.data, call.id, reply.way, reply.duplicate, reply.next, reply.token, reply.remarks});
+  else
+    codec_->answer(stream_.output(), call.head,
+                   ActionReply{words, reply.data, response_id(result, call.id), reply.way, reply.duplicate, reply.next, reply.token, reply.remarks, reply.extra});
   flush_soon();
 }
 

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/wire/caller.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/caller_name.hpp"
+
+namespace flexi::drivers::wire {
+
+namespace {
+
+constexpr std::size_t kMaxCallerBytes = 1024;
+
+bool is_visible_ascii(unsigned char c) { return c > 0x20 && c < 0x7f; }
+
+std::string with_minimal_escapes(std::string_view encoded) {
+  std::string text;
+  while (!encoded.empty()) {
+    unsigned char byte = 0;
+    const bool is_escape =
+        encoded.size() >= 3 && encoded.front() == '%' && std::from_chars(encoded.data() + 1, encoded.data() + 3, byte, 16).ptr == encoded.data() + 3;
+    const bool decodes = is_escape && is_visible_ascii(byte) && byte != '%';
+    text += decodes ? static_cast<char>(byte) : encoded.front();
+    encoded.remove_prefix(decodes ? 3 : 1);
+  }
+  return text;
+}
+
+}  // namespace
+
+CallerHeaders split_caller(std::string_view caller) {
+  if (caller.size() > kMaxCallerBytes || !std::ranges::all_of(caller, is_visible_ascii)) return {};
+  const auto name = core::caller_name(caller);
+  return {.name = std::string(name), .email = with_minimal_escapes(caller.substr(std::min(name.size() + 1, caller.size())))};
+}
+
+CallerHeaders caller_for_service(const core::Request& request, const core::CallContext& context) {
+  if (context.caller.empty()) return {};
+  const auto action = std::string_view(request.action).substr(0, request.action.find('@'));
+  const bool is_built_in = core::find_action(action) || action.find('.') != action.npos;
+  return is_built_in ? CallerHeaders() : split_caller(context.caller);
+}
+
+bool needs_admin_token(const core::Request& request, const core::CallContext& context) {
+  return core::is_administrative(request.action) || context.caller == "admin" || request.id.str().starts_with('~');
+}
+
+}  // namespace flexi::drivers::wire

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "services/broker/key_scope.hpp"
+
+#include <boost/asio/error.hpp>
+
+#include "core/caller_name.hpp"
+#include "runtime/async/completion.hpp"
+#include "services/broker/payload_digest.hpp"
+
+namespace flexi::services::broker {
+
+core::MessageId scoped_id(std::string_view key, std::string_view caller) {
+  const auto name = core::caller_name(caller);
+  if (auto id = core::MessageId::from_key(key, name); id && name.find('~') == name.npos) return std::move(id).value();
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  const auto digest = digest_of({.action = std::string(name), .payload = core::Json{std::string(key)}});
+  std::string hex;
+  for (const auto byte : digest.bytes) hex.append({kDigits[byte >> 4], kDigits[byte & 15]});
+  return core::MessageId::from_key(hex, name.substr(0, name.find(':') + 1)).value();
+}
+
+core::awaitable<core::Result<core::Reply>> KeyScope::handle(core::Request request, core::CallContext context) {
+  // Only a broker, which has scoped it already, gets an id with '~' past the ingress.
+  if (request.id_from_caller && core::is_user_or_key(context.caller) && core::may_wait(request.action) && !request.id.str().starts_with('~'))
+    return handle_scoped(std::move(request), std::move(context));
+  return inner_.handle(std::move(request), std::move(context));
+}
+
+core::awaitable<core::Result<core::Reply>> KeyScope::handle_scoped(core::Request request, core::CallContext context) {
+  request.id = scoped_id(request.id.str(), context.caller);
+  auto id = request.id.str();
+  core::Result<core::Reply> result = core::Reply();
+  try {
+    result = co_await inner_.handle(std::move(request), std::move(context));
+  } catch (const boost::system::system_error& failure) {
+    if (failure.code() != boost::asio::error::operation_aborted) throw;
+    result = runtime::cancelled_error(core::Sent::maybe);  // after a time-out, the caller needs the id to ask for a receipt
+  }
+  (result ? result.value().id : result.error().id) = std::move(id);
+  co_return result;
+}
+
+}  // namespace flexi::services::broker
