@@ -2414,6 +2414,16 @@ components:
           items: {$ref: "#/components/schemas/SystemServiceRow"}
         sources: {$ref: "#/components/schemas/Sources"}
         destinations: {$ref: "#/components/schemas/Destinations"}
+        outages:
+          type: array
+          description: The custom services whose calls all end in a lost connection or a 502
+          items:
+            type: object
+            required: [action, because]
+            properties:
+              action: {type: string}
+              because: {type: string}
+            additionalProperties: false
         quotas:
           type: array
           description: Each action's largest backlog in the journal, including dead letters; parked backlogs do not count
@@ -2706,6 +2716,7 @@ components:
         payload_base64: {type: string, description: "The exact bytes, if they are not text"}
         reason: {type: string, description: The last error}
         attempts: {type: integer, minimum: 1}
+        answer: {description: The body of a custom service's last error response}
         accepted_at: {type: string, format: date-time}
         dead_at: {type: string, format: date-time}
       additionalProperties: false
