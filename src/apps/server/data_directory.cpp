@@ -8,6 +8,9 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <vector>
+
+#include "runtime/folder_sync.hpp"
 
 namespace flexi::apps {
 
@@ -22,9 +25,13 @@ core::Error cant_use(const std::string& path, int code) {
 core::Result<void> make_folder(const std::string& path) {
   std::error_code ec;
   if (fs::is_directory(path, ec)) return core::ok();
+  std::vector<fs::path> parents;  // of each new folder
+  for (fs::path folder = path; folder.has_relative_path() && !fs::exists(folder, ec); folder = parents.back()) parents.push_back(folder.parent_path());
   fs::create_directories(fs::path(path), ec);
   if (ec) return cant_use(path, ec.value());
   fs::permissions(path, fs::perms::owner_all, ec);
+  for (const auto& parent : parents)
+    if (!runtime::sync_folder(parent)) return cant_use(path, errno);
   return core::ok();
 }
 

@@ -16,6 +16,7 @@
 #include "connectors/file/journal.hpp"
 #include "connectors/file/stream_writer.hpp"
 #include "connectors/file/write_options.hpp"
+#include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -102,8 +103,7 @@ class FileDestination final : public core::Destination {
       stream_.emplace(std::move(file), name_, encoder_);
       return core::ok();
     }
-    // A new file's name must be durable too. Not every file system can sync a directory.
-    if (status.st_size == 0) ::fsync(OpenFile(::open(folder().c_str(), O_RDONLY | O_CLOEXEC)).fd());
+    if (status.st_size == 0 && !runtime::sync_folder(folder())) return failure();
     file_ = std::move(file);
     identity_ = identity_of(file_);
     head_known_ = false;

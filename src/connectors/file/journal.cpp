@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "connectors/file/file_names.hpp"
+#include "runtime/folder_sync.hpp"
 
 namespace flexi::connectors::file {
 
@@ -25,6 +26,8 @@ constexpr std::chrono::milliseconds kLockPoll{1}, kLockTimeout{4'000};
 constexpr std::size_t kMaxJournalBytes = 1 << 20;
 /// What compaction keeps: ids up to either of the first two limits, and the offsets of that many writers.
 constexpr std::size_t kKeptBytes = kMaxJournalBytes / 2, kKeptIds = 24'000, kKeptWriters = 2'000;
+
+bool sync_name(const std::filesystem::path& file) { return runtime::sync_folder(file.parent_path()); }
 
 }  // namespace
 
@@ -52,6 +55,7 @@ Result<void> Journal::acquire() {
   for (;; close()) {
     if (!journal_) {
       journal_ = OpenFile(::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+      if (journal_ && !sync_name(path_)) close();
       if (!journal_) return failure();
       entries_.clear();
       end_ = 0;
@@ -116,7 +120,9 @@ Result<void> Journal::recover_last(const Redelivered& redelivered) {
 
   const auto [complete, torn] = examine(intent, found, redelivered);
   const auto complete_end = intent.begin + static_cast<std::int64_t>(complete.bytes);
-  if (torn && complete_end < size && size < intent.end() && size_of(output) == size && ::truncate(path->c_str(), complete_end) != 0) return output_failure();
+  if (torn && complete_end < size && size < intent.end() && size_of(output) == size) {
+    if (::truncate(path->c_str(), complete_end) != 0 || ::fdatasync(output.fd()) != 0) return output_failure();
+  }
   if (complete.records > 0) {
     intent.ids.resize(complete.records);
     intent.seal(std::string_view(found).substr(0, complete.bytes), std::span(&complete, 1));
@@ -156,7 +162,7 @@ Result<void> Journal::append(Intent intent) {
   if (static_cast<std::size_t>(end_) + line.size() > kMaxJournalBytes) {
     FLEXI_TRY(compact());
   }
-  if (write_all(journal_, line) != line.size()) return failure();
+  if (write_all(journal_, line) != line.size() || ::fdatasync(journal_.fd()) != 0) return failure();
   index(intent);
   entries_.push_back({std::move(intent), std::move(line), end_});
   end_ += std::ssize(entries_.back().line);
@@ -196,7 +202,8 @@ Result<void> Journal::rewrite() {
   const auto temporary = path_ + ".new";
   OpenFile file(::open(temporary.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644));
   // The new journal is locked before other processes can open it.
-  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || write_all(file, text) != text.size() || ::rename(temporary.c_str(), path_.c_str()) != 0) return failure();
+  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || write_all(file, text) != text.size() || ::fdatasync(file.fd()) != 0) return failure();
+  if (::rename(temporary.c_str(), path_.c_str()) != 0 || !sync_name(path_)) return failure();
   journal_ = std::move(file);
   end_ = std::ssize(text);
   reindex();

@@ -4,13 +4,13 @@
 // The journal of "orders.jsonl" is ".orders.jsonl.flexiconnect" in the same folder: the intents (intent.hpp) of its latest batches.
 //
 // Invariants
-//   1. The output is written only under an exclusive flock() of the journal, after the batch's intent.
+//   1. The output is written only under an exclusive flock() of the journal, after the batch's intent is synced.
 //   2. Every intent but the last describes a batch that is complete and synced.
 //   3. Compaction keeps the newest ids, and the offsets of each writer's newest dropped batch. A writer repeats only its last batch, so
 //      it recognises that batch however much others have written meanwhile.
 //
 // Recovery: whoever takes the lock and finds a last intent that it did not write checks that batch. Complete records stay, a torn tail is
-// truncated, and the intent is shortened to match. The journal is not synced, so a power failure can repeat a batch but cannot lose one.
+// truncated, and the intent is shortened to match.
 
 #include <cstdint>
 #include <filesystem>

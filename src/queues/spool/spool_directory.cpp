@@ -9,6 +9,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "runtime/folder_sync.hpp"
+
 namespace flexi::queues::spool {
 
 namespace fs = std::filesystem;
@@ -44,7 +46,8 @@ void SpoolFile::remove() {
 
 core::Result<std::unique_ptr<SpoolFile>> SpoolDirectory::take() const {
   std::error_code ignored;
-  fs::create_directory(path_, ignored);  // not what is above it: a volume that is not mounted is better missed than replaced
+  const bool created = fs::create_directory(path_, ignored);  // not what is above it: a volume that is not mounted is better missed than replaced
+  if (created && !runtime::sync_folder(path_ + "/..")) return unusable(path_);
   for (int n = 1; n <= kMaxSpools; ++n) {
     const auto name = name_of(path_, n);
     const int lock = lock_file(name + ".lock");

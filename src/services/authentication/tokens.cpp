@@ -14,6 +14,7 @@
 #include <cstring>
 
 #include "core/random.hpp"
+#include "runtime/folder_sync.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -143,7 +144,8 @@ core::Result<void> ensure_token_key(const std::string& file) {
   const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
   const int code = errno;
   if (fd >= 0) ::close(fd);
-  if (!written || ::rename(partial.c_str(), file.c_str()) != 0) return core::unavailable("can't write the token key " + file + ": " + std::strerror(written ? errno : code));
+  if (!written || ::rename(partial.c_str(), file.c_str()) != 0 || !runtime::sync_folder(std::filesystem::path(file).parent_path()))
+    return core::unavailable("can't write the token key " + file + ": " + std::strerror(written ? errno : code));
   return core::ok();
 }
 
