@@ -44,7 +44,7 @@ test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
 
 test-programs: deps-test quick # the program, and the peers that the Python tests start
-	@ninja -C $(QUICK) kafka_mock rpc_call grpc_test_server grpc_test_client grpcpp_peer
+	@ninja -C $(QUICK) kafka_mock sync_recorder rpc_call grpc_test_server grpc_test_client grpcpp_peer
 
 test-services: test-programs ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
 	@tools/deps services

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Kafka of one server that forgets all when it ends: librdkafka's own. Says its address, then makes a topic of
-// each line of standard input, "NAME PARTITIONS", and answers 0. Ends with its input.
+// each line of standard input, "NAME PARTITIONS", and answers 0. A topic with 0 partitions is reported as missing. Ends with its input.
 //   kafka_mock PORT
 #include <dlfcn.h>
 #include <librdkafka/rdkafka.h>
@@ -33,7 +33,10 @@ int main(int count, char** words) {
   if (!cluster) return 1;
   std::cout << rd_kafka_mock_cluster_bootstraps(cluster) << std::endl;
   std::string topic;
-  for (int partitions = 1; std::cin >> topic >> partitions;) std::cout << rd_kafka_mock_topic_create(cluster, topic.c_str(), partitions, 1) << std::endl;
+  for (int partitions = 1; std::cin >> topic >> partitions;) {
+    if (partitions == 0) rd_kafka_mock_topic_set_error(cluster, topic.c_str(), RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART);
+    std::cout << (partitions == 0 ? RD_KAFKA_RESP_ERR_NO_ERROR : rd_kafka_mock_topic_create(cluster, topic.c_str(), partitions, 1)) << std::endl;
+  }
   rd_kafka_mock_cluster_destroy(cluster);
   rd_kafka_destroy(client);
 }

@@ -71,6 +71,11 @@ class Kafka(System):
         self.process.stdin.flush()
         assert self.process.stdout.readline() == "0\n"
 
+    def keep_missing(self, name):
+        """The mock otherwise creates every topic that it is asked for."""
+        if not REAL:
+            self.create(name, partitions=0)
+
     def recreate(self, name):
         if REAL:
             self.server.delete(name)

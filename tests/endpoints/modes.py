@@ -68,11 +68,11 @@ def run(request):
         return copying
     queue = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if request.param == "rabbitmq" else {}
     action = f"FLEXI_ACTIONS_FLOW{uuid.uuid4().hex[:8].upper()}"  # unique, because consumer groups are named after it
-    instances = {}
+    log_files = {}
 
-    def serve(folder, source, destination):
-        instance = instances.setdefault(folder, Instance(folder, settings=queue))
-        instance.settings |= {f"{action}_FROM": source, f"{action}_TO": destination}
+    def serve(folder, source, destination, settings=None):
+        instance = Instance(folder, settings=queue | {f"{action}_FROM": source, f"{action}_TO": destination} | (settings or {}))
+        instance.log_files = log_files.setdefault(folder, [])
         return contextlib.closing(Server(instance))
 
     return serve

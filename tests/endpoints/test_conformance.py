@@ -262,7 +262,7 @@ def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tm
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
-@in_modes("copy", in_soak=("embedded",))  # with RabbitMQ as the queue there is no journal
+@in_modes("copy", "embedded")  # with RabbitMQ as the queue there is no journal
 def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_path):
     messages = numbered(4000)
     kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages), run)

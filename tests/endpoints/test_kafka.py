@@ -119,6 +119,7 @@ def test_what_it_took_and_we_did_not_note_is_not_sent_again(kafka, tmp_path):
 
 def test_an_address_is_tried(kafka, tmp_path):
     kafka.create("there", partitions=3)
+    kafka.keep_missing("nowhere")
     config = tmp_path / "flexiconnect.toml"
     config.write_text(f'[actions.orders]\nfrom = ["{kafka.source("there")}"]\nto = ["{kafka.destination("nowhere")}", "kafka://127.0.0.1:1/orders"]\n')
     command = [BINARY, "--config", config, "check-config", "--connect"]
@@ -126,12 +127,11 @@ def test_an_address_is_tried(kafka, tmp_path):
     said = done.stdout + done.stderr
     assert "3 partitions" in said
     assert "kafka://127.0.0.1:1/orders does not answer" in said
-    assert not REAL or "there is no such topic" in said
+    assert "nowhere: there is no such topic" in said
 
 
 def test_a_missing_topic_is_named(kafka, tmp_path):
-    if not REAL:
-        pytest.skip("the imitation makes every topic that it is asked for: make test-services")
+    kafka.keep_missing("nowhere")
     with copying(tmp_path, kafka.source("nowhere"), f"file://{tmp_path}/out") as copy:
         eventually(lambda: "there is no such topic" in copy.said(), "it says so", seconds=20)
 

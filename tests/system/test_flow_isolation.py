@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Destinations share no worker slots, and actions share no quota."""
 
+import fcntl
+
 import pytest
 from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, make_webhook, numbered, received, serve, until  # noqa: F401
 
@@ -47,3 +49,17 @@ def test_a_full_action_pauses_its_source_and_alerts(serve, make_webhook, tmp_pat
     assert server.get("/ledger")["in_flight"] <= 1000 + 16_384, "the quota is exceeded by at most one batch"
     (tmp_path / "missing").mkdir()
     expect_lines(tmp_path / "missing/out", numbered(0, 40_000))
+
+
+@pytest.mark.timing
+def test_a_blocked_connector_delays_no_other_destination(serve, tmp_path):
+    """Unlike a webhook, a connector blocks its thread. This one waits up to four seconds for a lock in each attempt."""
+    with (tmp_path / ".blocked.flexiconnect").open("w") as journal:
+        fcntl.flock(journal, fcntl.LOCK_EX)
+        server = serve(action(to=["file:blocked", "file:out"]))
+        first = server.send({"n": 0})
+        until((tmp_path / "blocked").exists, "the first attempt has begun")
+        server.send({"n": 1})
+        expect_lines(tmp_path / "out", numbered(0, 2))
+        assert not any("last_error" in row for row in server.get("/backlogs")), "the other destination waited until the attempt had failed"
+    server.expect_receipt(first, "stored")

@@ -51,6 +51,7 @@ def test_configured_attempts_end_in_a_dead_letter(serve, make_webhook):
     server = serve(erp(webhook, retry={"attempts": 2}))
     server.send({})
     assert server.expect_dead_letters(1)[0]["attempts"] == len(webhook.requests) == 2
+    assert "500" in server.get("/dlq")[0]["reason"]
 
 
 def test_a_destination_that_answers_404_is_failing(serve, make_webhook):

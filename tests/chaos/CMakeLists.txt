@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+# Preloaded into the program, so it has neither the project's allocator nor its sanitizers.
+if(NOT FLEXI_FUZZ)
+  add_library(sync_recorder MODULE sync_recorder.cpp)
+  target_compile_features(sync_recorder PRIVATE cxx_std_20)
+  set_target_properties(sync_recorder PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+endif()
