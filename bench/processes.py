@@ -61,9 +61,9 @@ class Server:
         return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def flexiconnect(binary, data):
+def flexiconnect(binary, data, *flags):
     env = {**os.environ, "FLEXI_HTTP_LISTEN": "127.0.0.1:0", "FLEXI_GRPC_LISTEN": "127.0.0.1:0", "FLEXI_RPC_LISTEN": "127.0.0.1:0", "FLEXI_DATA_DIR": str(data)}
-    return Server([binary], env, r"ready at (http://\S+)")
+    return Server([binary, *flags], env, r"ready at (http://\S+)")
 
 
 def nginx(folder, body):
@@ -84,14 +84,15 @@ def nginx(folder, body):
     sys.exit("nginx did not start")
 
 
-def wrk(folder, url, path, body, connections, seconds, pause_ms=0):
+def wrk(folder, url, path, body, connections, seconds, pause_ms=0, key=None):
     """Closed loop: requests/s, p50 and p99 in ms. Any error ends the benchmark: a refusal is quick, and no result.
 
     With a pause before each request the load generator leaves the cores free, so that p99 is the server's, not the scheduler's.
     """
     script = folder / "load.lua"
     script.write_text(LUA % (body, f"function delay() return {pause_ms} end" if pause_ms else ""))
-    out = subprocess.run(["wrk", f"-t{1 if connections < 2 else 2}", f"-c{connections}", f"-d{seconds}s", "-s", str(script), url + path],
+    headers = ["-H", f"Authorization: Bearer {key}"] if key else []
+    out = subprocess.run(["wrk", *headers, f"-t{1 if connections < 2 else 2}", f"-c{connections}", f"-d{seconds}s", "-s", str(script), url + path],
                          capture_output=True, text=True, check=True).stdout
     requests, p50, p99, errors = re.search(r"RESULT (\d+) (\S+) (\S+) (\d+)", out).groups()
     if int(errors):

@@ -31,7 +31,8 @@ info:
 
     **Access.** Contract calls are open to any origin. Reading and administration are same-origin by default, and remote (non-loopback)
     callers need the administrator's token or the login token of a user in `authentication.administrators`. A request with a proxy
-    header (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) counts as remote.
+    header (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) counts as remote. With `production`, every call but a login, a webhook
+    or a probe needs an API key or an administrator, unless its action says otherwise.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -68,7 +69,8 @@ paths:
       summary: Check that the broker responds
       description: |
         Does nothing. The body is optional; if present, it must be one JSON value. The response is always the same, and has no
-        `X-Flexi-Id` or `X-Flexi-Way` because no message is sent.
+        `X-Flexi-Id` or `X-Flexi-Way` because no message is sent. In production it takes any API key, and has an id.
+      security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
       requestBody:
@@ -85,6 +87,8 @@ paths:
               schema: {$ref: "#/components/schemas/EmptyEnvelope"}
               example: {error: false, message: Hit the broker}
         "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /handle:
@@ -200,6 +204,8 @@ paths:
       responses:
         "202": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -234,6 +240,7 @@ paths:
               schema: {$ref: "#/components/schemas/UserEnvelope"}
         "400": {$ref: "#/components/responses/InvalidArgument"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/DeadlineExceeded"}
@@ -260,6 +267,8 @@ paths:
       responses:
         "202": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -287,6 +296,8 @@ paths:
       responses:
         "202": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -602,7 +613,7 @@ paths:
       tags: [contract]
       operationId: me
       summary: Get the logged-in user
-      description: Returns the user's current record. The token of a disabled or deleted user is rejected. Open to any origin, because it requires a token.
+      description: Returns the user's current record. The token of a disabled or deleted user is rejected. Open to any origin, because it requires a token. With an API key, `data` is its `Key` instead.
       security: [{loginToken: []}]
       responses:
         "200":
@@ -622,6 +633,118 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/DeadlineExceeded"}
+
+  /me/password:
+    post:
+      tags: [contract]
+      operationId: changePassword
+      summary: Change the logged-in user's password
+      description: Revokes the user's earlier tokens, and returns a new one. A wrong `current_password` is 403.
+      security: [{loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ChangePasswordRequest"}
+            example: {current_password: the analytical engine, password: the difference engine}
+      responses:
+        "200":
+          description: The password is changed
+          headers:
+            X-Flexi-Token: {$ref: "#/components/headers/Token"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/EmptyEnvelope"}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/DeadlineExceeded"}
+
+  /keys:
+    get:
+      tags: [administration]
+      operationId: listKeys
+      summary: List API keys by name
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      responses:
+        "200":
+          description: All keys, without their secrets
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
+                  message: {type: string}
+                  data: {type: array, items: {$ref: "#/components/schemas/Key"}}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    post:
+      tags: [administration]
+      operationId: createKey
+      summary: Create an API key
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CreateKeyRequest"}
+            example: {name: shop, actions: [mail, log]}
+      responses:
+        "200":
+          description: The key, with its secret
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
+                  message: {type: string}
+                  data: {$ref: "#/components/schemas/Key"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /keys/{name}:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}, example: shop}
+    delete:
+      tags: [administration]
+      operationId: revokeKey
+      summary: Revoke an API key
+      description: Every process refuses it within 5 seconds.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      responses:
+        "200":
+          description: It is revoked
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
+                  message: {type: string}
+                  data: {type: object, required: [name], properties: {name: {type: string}}}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /users:
     get:
@@ -678,7 +801,7 @@ paths:
       tags: [administration]
       operationId: resetPassword
       summary: Set a user's password
-      description: Earlier tokens stay valid until they expire. A disabled user's tokens are rejected.
+      description: Revokes the user's earlier tokens.
       security: [{}, {adminToken: []}, {loginToken: []}]
       requestBody:
         required: true
@@ -1680,7 +1803,7 @@ components:
     adminToken:
       type: http
       scheme: bearer
-      description: The administrator's token. Required from remote callers, and from all callers if `admin_token_always` is set
+      description: The administrator's token, or an API key that lists the action. Administration requires it from remote callers, and from all with `admin_token_always` or `production`
     loginToken:
       type: http
       scheme: bearer
@@ -2326,6 +2449,39 @@ components:
         updated_at: {type: string, format: date-time}
         administrator: {type: boolean, description: Whether the user's tokens may read and administer}
       additionalProperties: false
+    ChangePasswordRequest:
+      type: object
+      required: [current_password, password]
+      properties:
+        current_password: {type: string}
+        password: {type: string}
+      additionalProperties: false
+    CreateKeyRequest:
+      type: object
+      required: [name, actions]
+      properties:
+        name: {type: string, pattern: "^[A-Za-z0-9_-]{1,48}$"}
+        actions: {type: array, minItems: 1, maxItems: 1000, items: {type: string}}
+      additionalProperties: false
+    Key:
+      type: object
+      required: [name, actions, created_at]
+      properties:
+        name: {type: string}
+        actions: {type: array, items: {type: string}}
+        created_at: {type: string, format: date-time}
+        key: {type: string, description: "The secret for `Authorization: Bearer`; only in the response that creates it"}
+      additionalProperties: false
+    ActionAccess:
+      type: object
+      required: [action, callers, refused]
+      properties:
+        action: {type: string}
+        callers: {type: array, items: {type: string}}
+        refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
+        refusing: {type: boolean, description: It refused one in the last 10 minutes}
+        last_refusal: {type: string}
+        last_refusal_at: {type: string, format: date-time}
     Active:
       description: Whether the user may log in; a new user may by default
       oneOf: [{type: boolean}, {type: integer, minimum: 0, maximum: 1}]
@@ -2424,6 +2580,13 @@ components:
               action: {type: string}
               because: {type: string}
             additionalProperties: false
+        access:
+          type: object
+          required: [production, open, actions]
+          properties:
+            production: {type: boolean}
+            open: {type: array, items: {type: string}, description: "Actions, hooks and sources that other machines can use without a credential"}
+            actions: {type: array, items: {$ref: "#/components/schemas/ActionAccess"}}
         quotas:
           type: array
           description: Each action's largest backlog in the journal, including dead letters; parked backlogs do not count
@@ -2561,6 +2724,10 @@ components:
       properties:
         action: {type: string}
         full: {type: boolean, description: Its quota is full}
+        refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
+        refusing: {type: boolean, description: It refused one in the last 10 minutes}
+        last_refusal: {type: string}
+        last_refusal_at: {type: string, format: date-time}
         sources: {$ref: "#/components/schemas/Sources"}
         destinations: {$ref: "#/components/schemas/Destinations"}
       additionalProperties: false

@@ -3,6 +3,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include "core/key_store.hpp"
 #include "core/ledger.hpp"
 #include "core/log_store.hpp"
 #include "core/sent_mails.hpp"
@@ -40,6 +41,7 @@ struct DatabaseParts {
 struct OpenDatabase {
   std::function<core::awaitable<void>()> stop{};  ///< on the executor, before the end; none: the end stores what is in hand
   std::shared_ptr<core::UserStore> users{};
+  std::shared_ptr<core::KeyStore> keys{};  ///< beside the users
   std::shared_ptr<core::LogStore> logs{};
   std::shared_ptr<core::SentMails> sent_mails{};
   std::shared_ptr<core::LedgerSource> ledger{};

@@ -2,7 +2,7 @@
 // A client and a server of Cap'n Proto's own library, for the system tests:
 //
 //   rpc_call HOST:PORT     one JSON object a line in, one a line out, over one kept connection:
-//                          {"action","payload","via"?,"ack"?,"id"?,"timeout_ms"?} gives {"ok":true,"message","data","way","id","duplicate"} or
+//                          {"action","payload","via"?,"ack"?,"id"?,"timeout_ms"?,"token"?} gives {"ok":true,"message","data","way","id","duplicate"} or
 //                          {"ok":false,"kind","message"}; no "via": the object that owns the action is called, not the Broker;
 //                          {"bomb":17} calls the Broker with so many objects in the message
 //   rpc_call serve         serves Actions on a free port of 127.0.0.1, says "listening PORT", then one line for each call

@@ -126,7 +126,7 @@ class Services:
         return self
 
     def has_token(self):
-        return "FLEXI_ADMIN_TOKEN_ALWAYS" in self.settings
+        return "FLEXI_ADMIN_TOKEN_ALWAYS" in self.settings or "FLEXI_PRODUCTION" in self.settings
 
     @property
     def broker(self):

@@ -147,6 +147,13 @@ def test_first_requests(reader):
     assert '"subject":"Hi"' in output
 
 
+def test_going_to_production(reader):
+    settings, commands = (ROOT / "docs/deployment/production.md").read_text().partition("## API keys")[0].split("```sh", 1)
+    (reader.folder / "flexiconnect.toml").write_text(FENCED.search(settings)[2])
+    output = reader.follow("```sh" + commands)
+    assert '"error":false' in output and re.search("mail +any +keys, administrators", output)
+
+
 def test_a_first_flow(reader):
     assert "Alan" in reader.follow((ROOT / "docs/getting-started/first-flow.md").read_text())
     assert [order["id"] for order in reader.records("orders.jsonl")] == ["16", "17", "18"]

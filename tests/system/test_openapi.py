@@ -17,7 +17,7 @@ RESOLVER = jsonschema.RefResolver.from_schema(DOCUMENT)
 # A route that is missing here and in the document would be nobody's.
 ROUTES = {"post /", "get /", "post /handle", "post /log-gRPC", "post /authenticate", "post /log", "post /send", "post /actions/{action}", "post /hooks/{action}", "get /logs", "get /logs/{id}", "get /logs/count", "get /logs/tail", "get /receipts/{id}", "get /ledger",
           "get /mails", "get /mails/{id}", "delete /mails/{id}", "post /mails/{id}/release", "get /users", "post /users", "get /users/{id}", "put /users/{id}", "delete /users/{id}",
-          "post /users/{id}/password", "get /me", "get /dlq", "get /dlq/{id}",
+          "post /users/{id}/password", "get /me", "post /me/password", "get /keys", "post /keys", "delete /keys/{name}", "get /dlq", "get /dlq/{id}",
           "get /backlogs", "post /backlogs/reassign", "post /backlogs/discard", "get /sources", "post /sources/resume", "post /sources/reset", "get /dlq/groups",
           "get /flows", "get /flows/history", "get /flows/messages", "get /flows/messages/{id}", "post /flows/pause", "post /flows/resume", "post /flows/retry", "post /flows/replay",
           "post /dlq/{id}/replay", "delete /dlq/{id}", "post /dlq/replay", "delete /dlq", "post /lab/runs", "get /system", "post /system/reload", "get /system/alerts", "post /system/alerts/try", "get /ping", "get /healthz", "get /readyz", "get /metrics", "get /openapi.yaml"}
@@ -75,6 +75,7 @@ def existing(shared):
         envelope(client.post("/send", json={"to": "you@example.com", "subject": "openapi", "message": "m"}), 202)
         envelope(client.post("/log", json={"name": "a", "data": "1"}, headers={"X-Flexi-Id": key}), 202)
         envelope(post_log(client, "b", "2", headers={"Idempotency-Key": key}, via="amqp", ack="accepted"), 202)
+        envelope(client.post("/keys", json={"name": "existing", "actions": ["log"]}), 200)
         letter = eventually(lambda: client.get("/dlq").json()["data"], "a dead letter")[0]
         mail = client.get("/mails").json()["data"][0]
         return {"/mails": mail["id"], "/dlq": letter["id"], "/users": 1, "/logs": key, "/receipts": key, "/flows": key}
@@ -83,7 +84,7 @@ def existing(shared):
 def urls(method, path, existing):
     """With an id that is there, and with one that is not; those that destroy come with the latter only, see below."""
     if "{id}" not in path:
-        return [path.replace("{action}", "logs.list")]
+        return [path.replace("{action}", "logs.list").replace("{name}", "existing")]
     there = existing["/" + path.split("/")[1]]
     missing = path.replace("{id}", "424242")
     return [missing] if method == "delete" else [path.replace("{id}", str(there)), missing]
@@ -112,6 +113,8 @@ def test_every_operation_answers_as_documented(http, existing, method, path):
                 statuses.append(response.status_code)
     if path == "/flows/messages" and ON_SERVICES:
         assert set(statuses) == {409}  # RabbitMQ cannot be searched
+    elif path == "/me/password":
+        assert set(statuses) == {403}  # the example is another user's; test_own_password.py checks a change
     elif path == "/receipts/{id}":
         assert set(statuses) == {200}  # an id that nobody knows is `unknown`
     elif path == "/hooks/{action}":

@@ -30,7 +30,7 @@ export function setToken(value) {
 /** Where a path of the broker is, e.g. "/logs?limit=5". */
 export const urlOf = (path) => new URL(`.${path}`, base);
 
-const authorization = () => (kept ? { Authorization: `Bearer ${kept}` } : {});
+export const authorization = () => (kept ? { Authorization: `Bearer ${kept}` } : {});
 
 /** @returns {status, headers, text, duration, failure}; status 0 and `failure` where no answer came. */
 export async function call(method, path, { headers = {}, body } = {}) {

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // A request of the page as commands for a terminal. What stands in them is quoted for a POSIX shell.
 
-import { urlOf } from "./api.js";
+import { token, urlOf } from "./api.js";
 import { parseJson } from "./json.js";
 
 const quote = (text) => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 const lines = (...parts) => parts.filter(Boolean).join(" \\\n  ");
 const root = () => urlOf("/").href.replace(/\/$/, "");
 const compact = (text) => JSON.stringify(parseJson(text, true));
+// The page's own token is never shown.
+const credential = () => token() && '-H "Authorization: Bearer $TOKEN"';
 const allText = (value) => value !== null && typeof value === "object" && Object.values(value).every((each) => typeof each === "string");
 
 function curl({ request: { method, path, headers, body } }) {
   const named = Object.entries(headers).filter(([name]) => name !== "Accept");
-  return lines(`curl -i -X ${method} ${quote(urlOf(path).href)}`, ...named.map(([name, value]) => `-H ${quote(`${name}: ${value}`)}`), `--data-binary ${quote(body)}`);
+  return lines(`curl -i -X ${method} ${quote(urlOf(path).href)}`, credential(), ...named.map(([name, value]) => `-H ${quote(`${name}: ${value}`)}`), `--data-binary ${quote(body)}`);
 }
 
 /** The payload's own message of schemas/flexiconnect/v1 where it fits, else its JSON. */
@@ -29,9 +31,9 @@ function grpcurl(choice, grpc) {
   const header = (name, value) => value && `-H ${quote(`${name}: ${value}`)}`;
   if (preset === "broker") return `${start} ${address} grpc.health.v1.Health/Check`;
   if (preset === "grpc")
-    return lines(start, header("x-flexi-ack", "stored"), header("idempotency-key", key), `-d ${quote(`{"logEntry":${compact(payload)}}`)}`,
+    return lines(start, credential(), header("x-flexi-ack", "stored"), header("idempotency-key", key), `-d ${quote(`{"logEntry":${compact(payload)}}`)}`,
       `${address} logs.LogService/WriteLog`);
-  return lines(start, header("x-flexi-via", via), header("x-flexi-ack", ack), header("idempotency-key", key), `-d ${quote(handleRequest(choice))}`,
+  return lines(start, credential(), header("x-flexi-via", via), header("x-flexi-ack", ack), header("idempotency-key", key), `-d ${quote(handleRequest(choice))}`,
     `${address} flexiconnect.v1.Broker/Handle`);
 }
 

@@ -126,6 +126,8 @@ function flowCard({ action }, controls) {
   const [showSources, showDestinations] = [sources, destinations].map((list) => keyedList(list, ({ label }) => label, (row) => endpoint(row, controls)));
   const callers = h("p", { className: "endpoint hint" }, words.callers);
   const full = h("span", { className: "pill", "data-tone": "bad" }, words.full);
+  const refusing = h("span", { className: "pill", "data-tone": "warn" });
+  const refused = h("p", { className: "notice slim refused" });
   const element = h(
     "section",
     { className: "card flow", "data-action": action, "aria-label": action },
@@ -134,8 +136,10 @@ function flowCard({ action }, controls) {
       { className: "card-head" },
       h("h2", {}, action),
       full,
+      refusing,
       h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
     ),
+    refused,
     h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), destinations),
   );
   return {
@@ -146,6 +150,8 @@ function flowCard({ action }, controls) {
       callers.hidden = flow.sources.length > 0;
       sources.hidden = !callers.hidden;
       full.hidden = !flow.full;
+      notify(refusing, flow.refusing && texts.access.refusing);
+      notify(refused, flow.refused && texts.access.refused(flow));
     },
   };
 }

@@ -43,6 +43,8 @@ export function systemTables() {
         table(title, [[t.action, (row) => row.action], [t.address, (row) => row.address], [t.state, (row) => row.why || words.states.healthy], [t.messages, (row) => row.count.toLocaleString(), true], ...more], rows)),
       ...(model.quotas.length ? [table(t.quotas, [[t.action, (row) => row.action], [t.state, (row) => (row.full ? t.full : words.states.healthy)],
         [t.messages, (row) => t.usage(row.messages, row.max_messages), true], [t.bytes, (row) => t.usage(row.bytes, row.max_bytes), true]], model.quotas)] : []),
+      ...(system.access ? [table(texts.access.title, [[t.action, (row) => row.action], [texts.access.callers, (row) => row.callers.join(", ")],
+        [texts.access.refusals, (row) => row.refused.toLocaleString(), true]], system.access.actions)] : []),
       ...(system.peers?.length ? [table(t.peers, [[t.peer, (row) => row.peer], [t.address, (row) => row.address], [t.state, (row) => row.because ?? words.states[row.state] ?? row.state], [t.calls, (row) => row.calls?.toLocaleString(), true]],
         system.peers.flatMap(({ peer, addresses }) => addresses.map((address) => ({ peer, ...address }))))] : []));
     const places = content.querySelectorAll(".scroll");

@@ -38,6 +38,9 @@ std::string overview_table(const json::array& flows, std::size_t width) {
   std::vector<std::vector<std::string>> rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "OWNER", "DETAILS"}};
   for (const auto& element : flows) {
     const auto& flow = element.as_object();
+    if (flow.contains("last_refusal"))
+      rows.push_back({"calls", text(flow, "action"), text(flow, "refusing") == "true" ? "refusing" : "ok", "", "", "", "", "",
+                      text(flow, "refused") + " refused; last: " + text(flow, "last_refusal")});
     for (const auto& source : list(flow, "sources")) {
       const auto& row = source.as_object();
       const auto lag = row.contains("lag_bytes") ? text(row, "lag_bytes") + " B" : text(row, "lag");

@@ -5,6 +5,7 @@
 #include "apps/cli/build_info.hpp"
 #include "apps/cli/commands.hpp"
 #include "apps/cli/completion.hpp"
+#include "apps/config/access_settings.hpp"
 #include "apps/config/settings_page.hpp"
 #include "apps/server/try_endpoints.hpp"
 #include "services/mail/mail_templates.hpp"
@@ -51,6 +52,7 @@ int try_all(const Settings& settings) {
 int check_config(const Settings& settings, bool connect) {
   for (const auto& warning : settings.warnings) std::cerr << "warning: " << warning.path << " " << warning.message << "\n";
   std::cout << "the settings are valid\n";
+  if (const auto notice = exposure_notice(settings); !notice.empty()) std::cout << notice << "\n";
   print_variables(settings.mail.templates_dir);
   return connect ? try_all(settings) : int{exit_ok};
 }

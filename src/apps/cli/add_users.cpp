@@ -12,12 +12,9 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, UsersOptions& options, c
     if (!commands.target.url.empty()) return users(commands.reached(), options);
     return commands.with_settings([&options](const Settings& settings) { return users(settings, options); });
   });
-  // No variable: who has set FLEXI_URL for the others did not mean this one.
-  commands.add_url(command, "A running server instead of the data folder");
-  command.add_option("--token-file", commands.target.token_file, "File with the administrator's token, for --url")->envname("FLEXI_ADMIN_TOKEN_FILE");
+  commands.add_folder_or_server(command);
   if (which != UsersOptions::What::list) command.add_option("email", options.email, "E-mail address, or the account's id")->required();
   command.add_flag("--json", options.json, "Print data as JSON");
-  commands.add_data_dir(command);
   return command;
 }
 

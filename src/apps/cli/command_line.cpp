@@ -96,7 +96,7 @@ int run_command_line(int argc, char** argv) {
   const bool all = std::any_of(argv, argv + argc, [](const char* argument) { return std::string_view(argument) == "--help-all"; });
   Commands commands(app);
   commands.flags.add_to(app, all ? "Settings" : "");
-  for (auto* add : {add_serving, add_requests, add_dead_letters, add_flow_control, add_messages, add_flows, add_users, add_copies, add_transfers, add_journal, add_slots, add_settings}) add(commands);
+  for (auto* add : {add_serving, add_requests, add_dead_letters, add_flow_control, add_messages, add_flows, add_users, add_keys, add_copies, add_transfers, add_journal, add_slots, add_access, add_settings}) add(commands);
   app.add_flag_callback("--help-all", [&] {
     std::cout << app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::Normal);
     throw CLI::Success();

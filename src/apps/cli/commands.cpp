@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/cli/commands.hpp"
 
+#include <unistd.h>
+
 #include <iostream>
 
 #include "apps/cli/exchange.hpp"
@@ -67,7 +69,10 @@ void Commands::add_url(CLI::App& command, const char* what) { command.add_option
 void Commands::add_target(CLI::App& command, bool with_json) {
   add_url(command, "The server's address (default: http.listen in the settings)");
   command.get_option("--url")->envname("FLEXI_URL");
-  command.add_option("--token-file", target.token_file, "File with the administrator's token")->envname("FLEXI_ADMIN_TOKEN_FILE");
+  command
+      .add_option("--token-file", target.token_file,
+                  "File with an API key or the administrator's token (default without --url: admin_token_file in the settings)")
+      ->envname("FLEXI_ADMIN_TOKEN_FILE");
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");
 }
 
@@ -76,11 +81,20 @@ void Commands::add_data_dir(CLI::App& command) {
       "--data-dir", [this](const std::string& value) { flags.given.emplace_back("data-dir", value); }, "The data folder");
 }
 
+void Commands::add_folder_or_server(CLI::App& command) {
+  // No variable: FLEXI_URL is meant for the commands that always need a server.
+  add_url(command, "A running server instead of the data folder");
+  command.add_option("--token-file", target.token_file, "File with the administrator's token, for --url")->envname("FLEXI_ADMIN_TOKEN_FILE");
+  add_data_dir(command);
+}
+
 const Target& Commands::reached() {
   const bool here = target.url.empty();
   if (!here && !target.url.starts_with("https:")) return target;
   const auto settings = flags.load().settings;
   if (here) target.url = settings.local_url();
+  if (here && target.token_file.empty() && settings.distrusts_loopback() && ::access(settings.admin_token_file.c_str(), R_OK) == 0)
+    target.token_file = settings.admin_token_file;
   target.tls = tls_of(settings.tls, here);
   return target;
 }

@@ -52,6 +52,8 @@ class Commands {
   /// Where the running server is, and the token that it wants.
   void add_target(CLI::App& command, bool with_json = true);
   void add_data_dir(CLI::App& command);
+  /// For a command that works on the data folder unless --url names a server.
+  void add_folder_or_server(CLI::App& command);
 
   /// The target, once the command line is read. Who only wants to reach a server need not have valid settings.
   const Target& reached();
@@ -80,6 +82,8 @@ void add_flows(Commands& commands);
 void add_flow_control(Commands& commands);
 void add_messages(Commands& commands);
 void add_users(Commands& commands);
+void add_keys(Commands& commands);
+void add_access(Commands& commands);
 void add_transfers(Commands& commands);
 void add_journal(Commands& commands);
 void add_slots(Commands& commands);

@@ -91,33 +91,55 @@ Result<authentication::PasswordPolicy> policy_of(const authentication::Authentic
 }
 
 /// In the data folder, or where another database keeps the users.
-Result<void> run(Settings settings, const UsersOptions& options) {
+Result<void> with_user_storage(Settings settings, const UsersOptions& options, const std::function<Result<void>(Storage&, Process&)>& work) {
   settings.log_level = "error", settings.log_format = "auto";
   std::optional<DataDirectory> folder;
   if (!(settings.elsewhere() & stores::kUsers)) {
     FLEXI_TRY(auto opened, folder_of(settings, options));
     folder.emplace(std::move(opened));
   }
+  Process process(settings, 1);
+  FLEXI_TRY(auto storage, Storage::open(settings, {.keeps = stores::kUsers}, folder ? &*folder : nullptr, process));
+  auto result = work(storage, process);
+  process.shards.run(storage.stop());
+  storage.close();
+  return result;
+}
+
+Result<void> run(const Settings& settings, const UsersOptions& options, Storage& storage, Process& process) {
   FLEXI_TRY(const auto policy, policy_of(settings.authentication));
   std::string password;
   if (options.what == What::add || options.what == What::reset_password) {
     FLEXI_TRY(password, read_new_password());
   }
-  Process process(settings, 1);
-  FLEXI_TRY(auto storage, Storage::open(settings, {.keeps = stores::kUsers}, folder ? &*folder : nullptr, process));
   authentication::PasswordHasher hasher(settings.authentication.passwords, process.metrics);
   authentication::UserAdministration administration(*storage.users, hasher, policy);
   std::optional<Result<void>> result;
   process.shards.run(administer_into(administration, options, std::move(password), result));
-  process.shards.run(storage.stop());
-  storage.close();
   return *result;
+}
+
+core::awaitable<void> handle_into(core::Handler& handler, core::Request request, Result<core::Reply>& reply) {
+  reply = co_await handler.handle(std::move(request), core::CallContext::with_timeout(std::chrono::seconds(30)));
 }
 
 }  // namespace
 
+Result<std::string> administer_keys(const Settings& settings, std::string_view action, std::string params, bool create) {
+  const UsersOptions options{.what = action == core::actions::kKeysCreate ? What::add : What::list, .create = create};
+  Result<core::Reply> reply = core::internal("internal error");
+  const auto work = [&](Storage& storage, Process& process) -> Result<void> {
+    authentication::ApiKeys keys(storage.keys.get());
+    process.shards.run(handle_into(keys, {.action = std::string(action), .payload = core::Json{std::move(params)}}, reply));
+    return core::ok();
+  };
+  FLEXI_TRY(with_user_storage(settings, options, work));
+  if (!reply) return reply.error();
+  return reply.value().data;
+}
+
 int users(const Settings& settings, const UsersOptions& options) {
-  auto result = run(settings, options);
+  auto result = with_user_storage(settings, options, [&](Storage& storage, Process& process) { return run(settings, options, storage, process); });
   if (result) return exit_ok;
   std::cerr << "flexiconnect: " << result.error().message << "\n";
   // What the database said explains a failure of ours; to a refusal it adds nothing.

@@ -21,4 +21,9 @@ int users(const Settings& settings, const UsersOptions& options);
 /// The same on a running server, over HTTP.
 int users(const Target& target, const UsersOptions& options);
 
+/// Runs an action "keys.…" on the users' database.
+/// @param create of "keys.create": whether a missing data folder is created
+/// @return the reply's data
+core::Result<std::string> administer_keys(const Settings& settings, std::string_view action, std::string params, bool create);
+
 }  // namespace flexi::apps::cli

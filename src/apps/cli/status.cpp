@@ -32,6 +32,15 @@ void print_flows(const json::object& system) {
   }
 }
 
+void print_refusals(const json::object& system) {
+  const auto* access = system.if_contains("access");
+  if (!access || !access->is_object()) return;
+  for (auto& entry : list(access->as_object(), "actions"))
+    if (auto& row = entry.as_object(); row.contains("last_refusal"))
+      std::cout << "refused  " << text(row, "action") << "  " << text(row, "refused") << "  last at " << text(row, "last_refusal_at") << "  "
+                << printable(text(row, "last_refusal")) << "\n";
+}
+
 /// One figure a line; --json has them all.
 void print_status(const json::object& system) {
   std::cout << "FlexiConnect " << text(system, "version") << "  " << text(system, "role") << "  pid " << text(system, "pid") << "  up "
@@ -88,6 +97,7 @@ void print_status(const json::object& system) {
     std::cout << "\n";
   }
   print_flows(system);
+  print_refusals(system);
   for (auto& entry : list(system, "peers"))
     for (auto& row : list(entry.as_object(), "addresses"))
       std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address") << "  " << text(row.as_object(), "state")

@@ -38,7 +38,7 @@ Difference difference_of(const Settings& before, const Settings& now) {
   Difference found;
   for (auto& [name, action] : now.actions)
     if (!before.actions.contains(name)) found.added.insert(name);
-    else if (before.actions.at(name).guards_signed_hook() != action.guards_signed_hook()) found.changed.insert(name);
+    else if (before.actions.at(name).is_protected_remotely() != action.is_protected_remotely()) found.changed.insert(name);
   for (auto& [name, action] : before.actions)
     if (!now.actions.contains(name)) found.removed.insert(name);
   const auto old = values_of(before);

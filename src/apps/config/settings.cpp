@@ -7,6 +7,7 @@
 #include <iterator>
 #include <set>
 
+#include "apps/config/access_settings.hpp"
 #include "apps/config/as_meant.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/server/alerting.hpp"
@@ -171,9 +172,10 @@ void Settings::describe(runtime::OptionVisitor& v) {
   v.field("data_dir", data_dir, "Folder for this process's data; each process needs its own", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("storage", storage, "embedded stores data in the data folder if no database is configured for it; auto does that in a single process, and requires a database for a separate service",
           {.never_empty = true, .one_of = "auto, embedded", .audience = runtime::kEveryday});
+  v.field("production", production, "Require an API key or an administrator for everything but the page's files, probes, logins and hooks, also on loopback (docs/deployment/production.md)", {.audience = runtime::kEveryday});
   v.field("admin_token_file", admin_token_file, "File with the administrator's token, which callers from other machines need for reading and administration", {.audience = runtime::kEveryday});
   v.field("admin_token_always", admin_token_always, "Require the administrator's token on loopback too; set this behind a proxy on the same machine", {.audience = runtime::kEveryday});
-  v.field("example_user", example_user, "Create the user admin@example.com if there are no users; auto: only if the process listens on loopback only",
+  v.field("example_user", example_user, "Create the user admin@example.com if there are no users; auto: only if the process listens on loopback only. With production or admin_token_always, other machines may use its password only with yes",
           {.never_empty = true, .one_of = "auto, yes, no", .audience = runtime::kEveryday});
   v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
   v.field("log_level", log_level, "Lowest severity of the program's own log", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
@@ -208,6 +210,7 @@ runtime::Problems Settings::validate() const {
   if (const auto wanted = missing_destination(); storage == "auto" && !wanted.empty())
     problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or set \"embedded\" to store its data in data_dir"});
   if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "requires a token: set admin_token_file"});
+  append(problems, access_problems(*this));
   check_addresses(problems, *this);
   append_problems(problems, "peers", peers.validate());
   append_problems(problems, "tls", tls.validate());
@@ -406,8 +409,12 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   }
   append(loaded.problems, problems);
   read_as_meant(loaded.settings, Settings::of(role, profile));
-  for (auto& [name, action] : loaded.settings.actions) action.protected_is_set = origins.contains("actions." + name + ".protected");
+  for (auto& [name, action] : loaded.settings.actions) {
+    action.protected_is_set = origins.contains("actions." + name + ".protected");
+    action.carries_changes = carries_changes(action);
+  }
   append(warnings, doubts);
+  append(warnings, access_warnings(loaded.settings));
   const auto& smtp = loaded.settings.smtp;
   const bool is_local = smtp.host.empty() || is_loopback_host(smtp.host);
   if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)

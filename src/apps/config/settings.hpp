@@ -63,6 +63,7 @@ struct Settings : NetworkTransports, Databases {
   std::string profile = "host";
   std::string data_dir = "./flexiconnect-data";
   std::string storage = "auto";
+  bool production = false;
   std::string admin_token_file{};
   bool admin_token_always = false;
   std::string example_user = "auto";
@@ -103,6 +104,8 @@ struct Settings : NetworkTransports, Databases {
   runtime::LogLevel level() const;
   runtime::LogFormat format() const;
   bool listens_on_loopback() const;
+  /// Callers on this machine need the same credentials as others.
+  bool distrusts_loopback() const { return production || admin_token_always; }
   /// What this process keeps in databases of other servers, whose settings name them, and not in its data folder.
   stores::Kept elsewhere() const;
   /// Each of these databases, with what it keeps.

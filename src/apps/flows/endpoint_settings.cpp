@@ -9,6 +9,7 @@
 #include "connectors/file/file_names.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/unicode.hpp"
 
 namespace flexi::apps {
 
@@ -63,18 +64,32 @@ core::Result<void> check_entry(const NamedAddress& entry, const services::broker
   return core::ok();
 }
 
+/// An option's value may be quoted, in any case, or given twice.
+bool applies_changes(const NamedAddress& entry) {
+  const auto to = Endpoint::parse(entry.url);
+  const auto says_so = [](const auto& option) { return option.first == "apply" && runtime::without_case(option.second).find("changes") != std::string::npos; };
+  return to && std::ranges::any_of(to.value().options, says_so);
+}
+
+/// The addresses of the sources for which a predicate of their connector holds.
+std::vector<std::string> sources_where(const services::broker::CustomActionOptions& action, bool (*connectors::Connector::*predicate)(const Endpoint&)) {
+  std::vector<std::string> names;
+  for (const auto& entry : action.from) {
+    const auto from = Endpoint::parse(entry.url);
+    const auto* connector = from ? connector_of(from.value()) : nullptr;
+    if (connector && connector->*predicate && (connector->*predicate)(from.value())) names.push_back(from.value().name);
+  }
+  return names;
+}
+
 /// Rows of several tables would overwrite each other, and a truncate of one would remove all.
 bool mixes_tables(const services::broker::CustomActionOptions& action, const NamedAddress& entry) {
-  const auto option_of = [](const Endpoint& endpoint, std::string_view name) {
-    const auto found = std::ranges::find(endpoint.options, name, [](auto& option) { return option.first; });
-    return found == endpoint.options.end() ? std::string() : found->second;
-  };
   const auto to = Endpoint::parse(entry.url).value();
   const bool names_table = std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
-  if (option_of(to, "apply") != "changes" || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
+  if (!applies_changes(entry) || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
   return std::ranges::any_of(action.from, [&](auto& source) {
     const auto from = Endpoint::parse(source.url);
-    return from && runtime::parse_list(option_of(from.value(), "changes")).size() > 1;
+    return from && runtime::parse_list(from.value().option("changes")).size() > 1;
   });
 }
 
@@ -152,6 +167,12 @@ runtime::Problems endpoint_warnings(const services::broker::CustomActions& actio
   }
   return warnings;
 }
+
+bool carries_changes(const services::broker::CustomActionOptions& action) {
+  return !sources_where(action, &connectors::Connector::reads_changes).empty() || (!action.from.empty() && std::ranges::any_of(action.to, applies_changes));
+}
+
+std::vector<std::string> open_sources(const services::broker::CustomActionOptions& action) { return sources_where(action, &connectors::Connector::is_open); }
 
 runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions) {
   runtime::Problems warnings;

@@ -17,6 +17,10 @@ void join_hosts(std::vector<std::string>& urls);
 runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer = Buffer::journal);
 /// Valid addresses whose guarantees are weaker than users may expect.
 runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions);
+/// Whether it has a change source, or both a source and a destination with apply=changes.
+bool carries_changes(const services::broker::CustomActionOptions& action);
+/// The addresses of its sources that listen for other machines and ask for no credential.
+std::vector<std::string> open_sources(const services::broker::CustomActionOptions& action);
 /// Sources that every replica of a process would read in full, because no shared journal gives them one owner.
 runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions);
 

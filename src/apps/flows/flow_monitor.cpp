@@ -117,7 +117,9 @@ std::string FlowMonitor::overview_json() const {
   json.begin_array();
   for (const auto& action : actions) {
     const auto quota = std::ranges::find(status.quotas, action, &pipeline::QuotaStatus::action);
-    json.begin_object().field("action", action).field("full", quota != status.quotas.end() && quota->full).key("sources").begin_array();
+    json.begin_object().field("action", action).field("full", quota != status.quotas.end() && quota->full);
+    refusals_.write_fields(json, action);
+    json.key("sources").begin_array();
     for (const auto& row : status.sources) {
       if (row.action != action) continue;
       write_source_fields(json.begin_object(), row);

@@ -11,6 +11,7 @@
 
 #include "pipeline/status.hpp"
 #include "runtime/telemetry/metrics.hpp"
+#include "services/access/refusals.hpp"
 
 namespace flexi::apps {
 
@@ -21,7 +22,8 @@ class FlowMonitor {
   static constexpr std::chrono::seconds kInterval{1};
   static constexpr std::size_t kRateSamples = 10, kHistoryMinutes = 360;
 
-  FlowMonitor(std::function<pipeline::Status()> status, runtime::Metrics& metrics) : status_(std::move(status)), metrics_(metrics) {}
+  FlowMonitor(std::function<pipeline::Status()> status, runtime::Metrics& metrics, const services::access::Refusals& refusals)
+      : status_(std::move(status)), metrics_(metrics), refusals_(refusals) {}
 
   /// Called every kInterval.
   void sample();
@@ -57,6 +59,7 @@ class FlowMonitor {
 
   const std::function<pipeline::Status()> status_;
   runtime::Metrics& metrics_;
+  const services::access::Refusals& refusals_;
   mutable std::mutex mutex_;
   std::map<std::string, Counters> sources_, destinations_;  ///< by label
   std::map<std::string, std::deque<Minute>> history_;       ///< by action

@@ -6,6 +6,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "apps/config/access_settings.hpp"
 #include "apps/server/outage_client.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/units.hpp"
@@ -62,6 +63,7 @@ Actions::Actions(Process& process) : process_(process), scope_(process.shards.ex
 Actions::~Actions() = default;
 
 Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& queueing, Storage& storage) {
+  settings_ = &settings;
   connect_ = std::move(connect);
   queueing_ = &queueing;
   circuit_ = settings.broker.circuit;
@@ -129,6 +131,8 @@ pipeline::Status Actions::status() const {
 Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const Set* before) {
   auto set = std::make_unique<Set>();
   set->options = std::move(options);
+  set->policy = policy_of(*settings_, set->options);
+  set->open = open_to_other_machines(*settings_, set->options);
   FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service,
                                                 {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_}, process_.metrics));
   FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
@@ -159,16 +163,19 @@ core::Handler* Actions::service_of(std::string_view action) const {
   return service ? service : now().deliveries->destination_of(action);
 }
 
-bool Actions::is_protected(const std::string& action) const {
-  const auto& options = now().options;
-  const auto found = options.find(action);
-  return found != options.end() && found->second.is_protected;
-}
-
-bool Actions::guards_signed_hook(const std::string& action) const {
-  const auto& options = now().options;
-  const auto found = options.find(action);
-  return found != options.end() && found->second.guards_signed_hook();
+std::string Actions::access_json() const {
+  const auto& set = now();
+  runtime::JsonWriter json;
+  json.begin_object().field("production", set.policy.production).key("open").begin_array();
+  for (const auto& name : set.open) json.value(name);
+  json.end_array().key("actions").begin_array();
+  for (const auto& [name, rule] : set.policy.rules) {
+    json.begin_object().field("action", name).key("callers").begin_array();
+    for (const auto& word : rule.words()) json.value(word);
+    refusals_.write_fields(json.end_array(), name);
+    json.end_object();
+  }
+  return json.end_array().end_object().take();
 }
 
 core::awaitable<Result<std::vector<std::string>>> Actions::replace(CustomActions options, Route route) {

@@ -15,6 +15,8 @@
 #include "apps/server/process.hpp"
 #include "apps/server/queueing.hpp"
 #include "runtime/async/task_scope.hpp"
+#include "services/access/policy.hpp"
+#include "services/access/refusals.hpp"
 
 namespace flexi::apps {
 
@@ -43,8 +45,10 @@ class Actions {
   std::vector<services::broker::BrokerAction> broker_actions() const;
   /// Where the listener takes a message; null: it is of none of these.
   core::Handler* service_of(std::string_view action) const;
-  bool is_protected(const std::string& action) const;
-  bool guards_signed_hook(const std::string& action) const;
+  const services::access::Policy& policy() const { return now().policy; }
+  services::access::Refusals& refusals() { return refusals_; }
+  /// The part "access" of GET /system.
+  std::string access_json() const;
   const services::broker::CustomActions& options() const { return now().options; }
 
   /// Gives the broker its routes, and gets those before them.
@@ -65,6 +69,8 @@ class Actions {
  private:
   struct Set {
     services::broker::CustomActions options;
+    services::access::Policy policy;
+    std::vector<std::string> open;  ///< to other machines
     std::unique_ptr<CustomServices> services;
     std::unique_ptr<Deliveries> deliveries;
     core::awaitable<void> stop(StopTime time);
@@ -83,6 +89,8 @@ class Actions {
   core::awaitable<void> sample_flows();
 
   Process& process_;
+  const Settings* settings_ = nullptr;
+  services::access::Refusals refusals_{process_.log, process_.metrics};
   Connect connect_;
   Queueing* queueing_ = nullptr;
   runtime::policies::CircuitOptions circuit_{};
@@ -94,7 +102,7 @@ class Actions {
   std::unique_ptr<Set> set_;
   std::vector<Retired> retired_;
   std::unique_ptr<Flows> flows_;
-  FlowMonitor monitor_{[this] { return status(); }, process_.metrics};
+  FlowMonitor monitor_{[this] { return status(); }, process_.metrics, refusals_};
   std::optional<FlowService> flow_service_;
   std::optional<services::listener::JoinedDeadLetters> letters_;
   runtime::TaskScope scope_;

@@ -48,7 +48,7 @@ AllTransports::AllTransports(const Settings& settings, Process& process, std::st
     : settings_(settings), process_(process), own_{std::move(admin_token), make_process_key()}, hooks_(std::make_shared<http::Hooks>()) {}
 
 drivers::wire::Process AllTransports::view_of(const Secrets& secrets) const {
-  return {process_.metrics, process_.readiness, process_.log, process_.shards, secrets.admin_token, secrets.listed ? &process_.peers : nullptr, secrets.process_key, settings_.admin_token_always};
+  return {process_.metrics, process_.readiness, process_.log, process_.shards, secrets.admin_token, secrets.listed ? &process_.peers : nullptr, secrets.process_key, settings_.distrusts_loopback()};
 }
 
 Result<std::unique_ptr<core::Client>> AllTransports::connect(const std::string& endpoint) { return connect(endpoint, {own_.admin_token, {}}); }
@@ -130,11 +130,12 @@ Result<std::shared_ptr<const Tls>> AllTransports::certificates_of(core::Via via)
 }
 
 Result<void> AllTransports::serve(const Served& served, std::vector<Listening>& all) {
-  const drivers::wire::Ingress ingress{view_of(own_), served.broker, served.services, served.login_tokens, added_actions()};
+  const drivers::wire::Ingress ingress{view_of(own_), served.broker, served.services, served.login_tokens, added_actions(), settings_.production};
   http::Site site{.log_grpc = served.log_grpc};
   if (served.page) site.resources = page(settings_);
   if (served.broker) {
     FLEXI_TRY(take_hooks(settings_.actions));
+    hooks_->on_refusal(served.on_refused_hook);
     site.hooks = hooks_;
   }
   Result<void> done = core::ok();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -30,6 +31,7 @@ struct Served {
   bool page = false;
   core::Via log_grpc = core::Via::automatic;  ///< how the contract's POST /log-gRPC goes on
   bool login_tokens = false;                  ///< both ask whose token it is before they administer
+  std::function<void(std::string_view action, const core::Error&)> on_refused_hook{};
 };
 
 /// Serves and calls by the transports of the network; network_transports.hpp names them.

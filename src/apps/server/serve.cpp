@@ -14,6 +14,7 @@
 
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/secret.hpp"
+#include "apps/config/access_settings.hpp"
 #include "apps/config/reload.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/server/actions.hpp"
@@ -29,9 +30,10 @@
 #include "runtime/net/address.hpp"
 #include "runtime/net/listen.hpp"
 #include "runtime/service_manager.hpp"
+#include "services/access/gate.hpp"
+#include "services/broker/key_scope.hpp"
 #include "services/broker/log_tails.hpp"
 #include "services/broker/make_broker.hpp"
-#include "services/broker/token_gate.hpp"
 #include "services/lab/lab_service.hpp"
 #include "services/listener/listener.hpp"
 
@@ -111,8 +113,10 @@ class Running {
     if (role_.broker) broker_ = services::broker::make_broker(broker_parts(), settings_.broker);
     own_services_.open(way_to(kLogger), way_to(core::actions::kMail), services_.logger());
     FLEXI_TRY(consume());
+    credentials_.emplace(accounts());
     const Served served{.broker = guarded(broker_.get(), broker_gate_), .services = guarded(services_door(), services_gate_), .page = role_.page,
-                        .log_grpc = log_grpc(), .login_tokens = accounts() != nullptr};
+                        .log_grpc = log_grpc(), .login_tokens = accounts() != nullptr,
+                        .on_refused_hook = [this](std::string_view action, const core::Error& error) { actions_.refusals().add(action, error); }};
     FLEXI_TRY(transports_.serve(served, listeners_));
     FLEXI_TRY(check_handed_sockets(listeners_));
     for (auto& listener : listeners_) system_.listens(listener.via, listener.server->endpoint());
@@ -209,15 +213,14 @@ class Running {
   /// Null: this process serves no service.
   core::Handler* services_door() {
     if (role_.services.empty()) return nullptr;
-    if (!broker_) return services_.router.get();
+    if (!broker_) return &key_scope_.emplace(*services_.router);
     return &door_.emplace(ways_.own_calls(), *services_.router, *broker_->services());
   }
   /// Who says whose a token is; null: nobody that this process reaches.
-  core::Handler* accounts() { return role_.broker || role_.runs(kAuthentication) ? ways_.any_to(kAuthentication) : nullptr; }
-  core::Handler* guarded(core::Handler* door, std::optional<services::broker::TokenGate>& gate) {
-    if (!door || !accounts()) return door;
-    return &gate.emplace(*door, *accounts(), [this](const std::string& action) { return actions_.is_protected(action); },
-                         [this](const std::string& action) { return actions_.guards_signed_hook(action); });
+  core::Handler* accounts() { return role_.broker || !role_.services.empty() ? ways_.any_to(kAuthentication) : nullptr; }
+  core::Handler* guarded(core::Handler* door, std::optional<services::access::Gate>& gate) {
+    if (!door) return nullptr;
+    return &gate.emplace(*door, [this]() -> const services::access::Policy& { return actions_.policy(); }, *credentials_, actions_.refusals());
   }
   /// By gRPC where the logger can be reached so; else as any log that must be stored.
   core::Via log_grpc() const {
@@ -293,7 +296,9 @@ class Running {
   std::optional<services::lab::LabService> lab_;
   std::unique_ptr<services::broker::ComposedBroker> broker_;
   std::optional<ServicesDoor> door_;
-  std::optional<services::broker::TokenGate> broker_gate_, services_gate_;
+  std::optional<services::broker::KeyScope> key_scope_;  ///< where there is no broker
+  std::optional<services::access::Credentials> credentials_;
+  std::optional<services::access::Gate> broker_gate_, services_gate_;
   std::vector<Listening> listeners_;
 };
 
@@ -332,6 +337,8 @@ Result<void> run(const Settings& settings, ReloadService::Load load) {
     process.log.info("ready", {{"url", endpoint}, {"also", more}, {"data_dir", directory ? settings.data_dir : ""}});
     if (no_token && !settings.listens_on_loopback())
       process.log.warning("reading and administration are refused to other machines", {{"because", "FLEXI_ADMIN_TOKEN_FILE is not set"}});
+    if (const auto notice = exposure_notice(settings); !notice.empty())
+      process.log.write(settings.production ? runtime::LogLevel::info : runtime::LogLevel::warning, notice, {});
     std::cout << "FlexiConnect" << (role.command.empty() ? "" : "'s ") << role.command << " is ready at " << endpoint << std::endl;
     tell_service_manager(process, "READY=1\nSTATUS=Serving " + endpoint);
     process.shards.run(wait_for_end(signals, hang_ups, running.settings(), process.log));

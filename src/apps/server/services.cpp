@@ -39,7 +39,7 @@ Result<void> make_authentication(const ServiceParts& parts, RunningService& runn
     FLEXI_TRY(made->tokens, services::authentication::Tokens::open(key, options.token_options()));
   }
   services::authentication::AuthenticationParts ports{.users = *storage.users, .hasher = made->hasher, .policy = made->policy, .log = process.log, .metrics = process.metrics,
-                                                      .executor = process.shards.executor(0), .logger = entries, .tokens = made->tokens.get()};
+                                                      .executor = process.shards.executor(0), .logger = entries, .tokens = made->tokens.get(), .keys = storage.keys.get()};
   auto& service = made->service.emplace(std::move(ports), options);
   running = {.handler = {made, &service}, .stop = [&service](core::StopOptions) { return service.stop(); }};
   return core::ok();
@@ -100,7 +100,7 @@ const std::vector<Service> kServices = {
      .get = actions::kLogsGet, .known = actions::kLogsKnown, .check = services::logger::check_log, .make = make_logger},
     {.name = kAuthentication, .ports = "82",
      .peers_doc = "Addresses of the authentication service, one per transport; used if it does not run in this process",
-     .actions = {actions::kAuth}, .administers = {"users.", "me."}, .keeps = stores::kUsers, .make = make_authentication},
+     .actions = {actions::kAuth}, .administers = {"users.", "me.", "keys."}, .keeps = stores::kUsers, .make = make_authentication},
     {.name = "mail", .ports = "84", .peers_doc = "Addresses of the mail service, one per transport; empty: this process never calls it", .actions = {actions::kMail}, .administers = {"mails."}, .keeps = stores::kSentMails,
      .get = actions::kMailsGet, .known = actions::kMailsKnown, .check = services::mail::check_mail, .idempotent = runtime::policies::Idempotent::no, .make = make_mail}};
 

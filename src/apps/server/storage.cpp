@@ -2,6 +2,7 @@
 #include "apps/server/storage.hpp"
 
 #include "stores/journal/sqlite_journal.hpp"
+#include "stores/sqlite/key_store.hpp"
 #include "stores/sqlite/user_store.hpp"
 
 namespace flexi::apps {
@@ -44,6 +45,7 @@ Result<void> Storage::open_embedded(const Settings& settings, const RoleTraits& 
   FLEXI_TRY(book, drivers::sqlite::LedgerBook::open(*database));
   if (own & stores::kUsers) {
     FLEXI_TRY(users, stores::sqlite::open_user_store(*database, process.log));
+    FLEXI_TRY(keys, stores::sqlite::open_key_store(*database));
   }
   if (own & stores::kLogs) {
     FLEXI_TRY(logs, stores::sqlite::open_log_store(*database, settings.logs, book.get()));
@@ -114,6 +116,7 @@ Result<void> Storage::open_elsewhere(const Settings& settings, const RoleTraits&
     if (!opened) return void(done = opened.error());
     const std::shared_ptr<void> nobody;  // `elsewhere` owns them
     if (auto& there = opened.value().users) users = {nobody, there.get()};
+    if (auto& there = opened.value().keys) keys = {nobody, there.get()};
     if (auto& there = opened.value().logs) logs = {nobody, there.get()};
     if (auto& there = opened.value().sent_mails) sent_mails = {nobody, there.get()};
     elsewhere.push_back(std::move(opened.value()));

@@ -42,6 +42,7 @@ std::vector<services::system::SystemPart> SystemView::parts() {
   return {{"listening", at_once([this] { return listening_json(); })},
           {"quantiles", at_once([] { return std::string(R"("of the last minute, estimated: interpolated within the buckets of histograms")"); })},
           {"actions", at_once([this] { return board_.to_json(); })},
+          {"access", at_once([this] { return actions_ ? actions_->access_json() : "null"; })},
           {"queue", [this](core::CallContext context) { return queue_json(std::move(context)); }},
           {"stores", at_once([this] { return stores_json(); })},
           {"services", [this](core::CallContext context) { return services_.to_json(std::move(context)); }},

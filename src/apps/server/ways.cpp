@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/ways.hpp"
 
+#include "apps/config/access_settings.hpp"
 #include "services/broker/broker_options.hpp"
 
 namespace flexi::apps {
@@ -14,13 +15,29 @@ namespace {
 /// Every service leaves log entries; the broker and the listener call all.
 bool needs(const RoleTraits& role, std::string_view service) { return role.broker || role.listener || (service == kLogger && !role.services.empty()); }
 
+/// Calls as "service", for which every transport shows the administrator's token. This process has already checked the original caller.
+class OwnServiceClient final : public core::Client {
+ public:
+  explicit OwnServiceClient(std::unique_ptr<core::Client> inner) : inner_(std::move(inner)) {}
+  core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
+    context.caller = "service";
+    return inner_->handle(std::move(request), std::move(context));
+  }
+  core::awaitable<void> stop(core::StopOptions options) override { return inner_->stop(options); }
+
+ private:
+  const std::unique_ptr<core::Client> inner_;
+};
+
 }  // namespace
 
 Result<void> Ways::open_remote(const RoleTraits& role) {
   for (auto& [service, to] : to_) {
-    if (role.runs(service) || !needs(role, service)) continue;
+    const bool verifies_keys = service == kAuthentication && restricts_own_services(settings_);
+    if (role.runs(service) || !(needs(role, service) || verifies_keys)) continue;
     for (auto& endpoint : settings_.peers.services.at(service)) {
       FLEXI_TRY(auto client, transports_.connect(endpoint));
+      client = std::make_unique<OwnServiceClient>(std::move(client));
       to.ways.push_back({core::scheme_of(endpoint)->via, *client});
       remote_.push_back(std::move(client));
     }

@@ -22,6 +22,7 @@ const Connector kConnector{
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_position,
     .can_peek = true,
+    .reads_changes = [](const drivers::Endpoint&) { return true; },
     .summary = "Documents and changes of a MongoDB collection",
     .example = "mongodb://user:password@host/database/collection",
     .guarantees = "Order is kept. A snapshot is followed by each change, without a gap. Each message is stored once, by its _id."};

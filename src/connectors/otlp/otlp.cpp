@@ -70,11 +70,14 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   return std::unique_ptr<core::Source>(std::make_unique<OtlpSource>(std::move(address), std::move(options.exchange)));
 }
 
+bool is_open(const drivers::Endpoint& from) { return from.option("token").empty() && drivers::tcp::accepts_any_sender(from); }
+
 }  // namespace
 
 const Connector kConnector{.schemes = {"otlp", "otlps"},
                            .source = make_source,
                            .placement = Connector::Placement::host,
+                           .is_open = is_open,
                            .summary = "OpenTelemetry logs, received over HTTP or gRPC",
                            .example = "otlp://127.0.0.1:4318",
                            .guarantees = "A request is answered once its records are committed. If the answer is lost, its sender repeats them."};

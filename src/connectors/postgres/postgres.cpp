@@ -24,6 +24,7 @@ const Connector kConnector{
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_progress,
     .can_peek = true,
+    .reads_changes = [](const drivers::Endpoint& from) { return !from.option("changes").empty(); },
     .summary = "Rows of a PostgreSQL table, or the changes of several",
     .example = "postgres://user:password@host/database/table",
     .guarantees =

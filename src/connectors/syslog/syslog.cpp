@@ -162,6 +162,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
 const Connector kConnector{.schemes = {"syslog", "syslogs"},
                            .source = make_source,
                            .placement = Connector::Placement::host,
+                           .is_open = drivers::tcp::accepts_any_sender,
                            .summary = "Syslog messages, received over UDP, TCP or TLS",
                            .example = "syslog://127.0.0.1:5514",
                            .guarantees = "The order of each connection is kept. Syslog has no acknowledgements, so a crash loses what was not committed yet."};

@@ -49,6 +49,11 @@ Result<std::string> ListenAddress::probe() const {
   return std::string(error ? "the port is in use" : "");
 }
 
+bool accepts_any_sender(const Endpoint& endpoint) {
+  const auto address = ListenAddress::of(endpoint, 1, false, {});  // only its host matters
+  return address && !address.value().endpoint.address().is_loopback() && endpoint.option("ca_file").empty();
+}
+
 SourceServer::~SourceServer() {
   tasks_.cancel();
   for (auto& connection : connections_) connection.stream.close();

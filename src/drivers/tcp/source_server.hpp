@@ -31,6 +31,9 @@ struct ListenAddress {
   core::Error cannot_listen(const boost::system::error_code& error) const;
 };
 
+/// Whether a source with this address accepts connections from other machines without a client certificate.
+bool accepts_any_sender(const Endpoint& endpoint);
+
 /// Serves the connections of a source that listens. They are coroutines on the source's thread, and run only within run().
 /// Lifetime/threads: the source's thread; the destructor closes all connections
 class SourceServer {

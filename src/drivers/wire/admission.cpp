@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "core/hops.hpp"
+#include "core/key_store.hpp"
 #include "core/timestamp.hpp"
 
 namespace flexi::drivers::wire {
@@ -34,6 +35,10 @@ bool may_be_login_token(std::string_view text) {
                      [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.'; });
 }
 
+bool may_be_credential(std::string_view text) {
+  return text.starts_with(core::kKeyPrefix) ? text.size() <= CallContext::kMaxBearerBytes : may_be_login_token(text);
+}
+
 core::Error wrong(std::string_view name, std::string_view what) { return core::invalid_argument(std::string(name).append(what)); }
 
 core::Error differ(const Claims& claims, std::string_view name, std::string_view own) {
@@ -45,7 +50,7 @@ Result<void> read_caller(const Claims& claims, const House& house, bool has_toke
   const bool administrative = core::is_administrative(claims.action);
   // What waits in a queue must not administer under a user's name.
   const bool may_log_in = house.login_tokens && !(administrative && claims.from == From::queue);
-  if (!has_token && may_log_in && may_be_login_token(claims.bearer)) {
+  if (!has_token && may_log_in && may_be_credential(claims.bearer)) {
     context.bearer = claims.bearer;  // whose it is decides behind the server
     return core::ok();
   }
@@ -175,7 +180,8 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   Admitted out;
   const bool has_token = is_secret(claims.bearer, house.admin_token);
   FLEXI_TRY(read_caller(claims, house, has_token, out.context));
-  const bool by_a_broker = claims.door == Door::services && (house.peers || has_token || is_secret(claims.process_key, house.process_key));
+  const bool is_ours = claims.door == Door::services && (has_token || is_secret(claims.process_key, house.process_key));
+  const bool by_a_broker = is_ours || (claims.door == Door::services && house.peers);
   const bool believed = by_a_broker || claims.from == From::queue;
   FLEXI_TRY(read_via(claims, house, believed, out));
   FLEXI_TRY(read_ack(claims, out));
@@ -184,7 +190,8 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   FLEXI_TRY(read_delay(claims, now, out));
   out.own_call = by_a_broker && !house.peers && claims.peer_id.data();
   out.context.trace = claims.trace;
-  out.context.from_this_machine = claims.from == From::here && !house.token_always;
+  out.context.from_this_machine = claims.from == From::here;
+  out.context.preauthorized = is_ours && claims.peer_id.data();
   out.context.deadline = deadline_of(claims, house, now);
   if (out.context.deadline <= now.steady) return core::deadline_exceeded("the request's time was over before it was handled");
   return out;
@@ -193,11 +200,13 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
 Result<void> check_administrator(const Claims& claims, const House& house) {
   if (is_secret(claims.bearer, house.admin_token)) return core::ok();
   if (claims.bearer.data()) {
-    if (claims.from == From::queue && may_be_login_token(claims.bearer))
+    if (claims.from == From::queue && may_be_credential(claims.bearer))
       return core::permission_denied("administration by a queue wants the administrator's own token");
     return core::unauthenticated("the administrator's token is wrong");
   }
   if (claims.from == From::here && !house.token_always) return core::ok();
+  if (house.admin_token.empty() && house.token_always)
+    return core::unauthenticated("in production, administration requires a token: set admin_token_file on the server");
   if (house.admin_token.empty()) return core::permission_denied("administration from another machine wants a token: set FLEXI_ADMIN_TOKEN_FILE on the server");
   return core::unauthenticated(std::string("administration wants ").append(claims.names.token));
 }

@@ -43,7 +43,7 @@ CallerHeaders caller_for_service(const core::Request& request, const core::CallC
 }
 
 bool needs_admin_token(const core::Request& request, const core::CallContext& context) {
-  return core::is_administrative(request.action) || context.caller == "admin" || request.id.str().starts_with('~');
+  return core::is_administrative(request.action) || context.caller == "admin" || context.caller == "service" || request.id.str().starts_with('~');
 }
 
 }  // namespace flexi::drivers::wire

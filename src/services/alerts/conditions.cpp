@@ -154,6 +154,14 @@ void add_retained_wal(const dom::object& system, std::int64_t threshold_bytes, s
                      "the replication slot of " + text_of(row, "label") + " retains " + std::to_string(bytes >> 20) + " MiB of WAL on the database's disk"});
 }
 
+void add_refusals(const dom::object& system, std::vector<Condition>& all) {
+  dom::object access;
+  if (system["access"].get(access)) return;
+  for (auto& row : rows_of(access, "actions"))
+    if (bool refusing = false; !row["refusing"].get(refusing) && refusing)
+      all.push_back({"refused: " + text_of(row, "action"), "requests for " + text_of(row, "action") + " were refused: " + text_of(row, "last_refusal")});
+}
+
 /// A full quota is a cause of its own, so that it is reported even after the warning that preceded it.
 void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "quotas")) {
@@ -184,6 +192,7 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
     add_outages(root, all);
     add_queue(root, options, fill, failures, all);
     add_open_decisions(root, all);
+    add_refusals(root, all);
     add_retained_wal(root, options.retained_bytes, all);
     add_quotas(root, options.queue_percent, all);
     queue = fill_of_queue(root, fill);

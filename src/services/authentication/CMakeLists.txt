@@ -7,7 +7,7 @@ find_package(OpenSSL REQUIRED)
 find_package(simdjson CONFIG REQUIRED)
 flexi_library(flexi_authentication
   SOURCES account_rules.cpp argon2id.cpp authentication_options.cpp authentication_service.cpp bcrypt.cpp common_passwords.cpp derived_hash.cpp foreign_hashes.cpp lockout.cpp password_hasher.cpp
-    password_policy.cpp password_spellings.cpp tokens.cpp user_actions.cpp user_administration.cpp
+    password_policy.cpp password_spellings.cpp tokens.cpp user_actions.cpp user_administration.cpp api_keys.cpp own_account.cpp password_stamp.cpp
   LINKS flexi_runtime
   PRIVATE_LINKS PkgConfig::CRYPT PkgConfig::ARGON2 PkgConfig::JWT OpenSSL::Crypto simdjson::simdjson)
 flexi_test(authentication_test

@@ -128,10 +128,11 @@ core::Result<std::string> argon2id(const std::string& password, const std::strin
   return error;
 }
 
-core::Result<Argon2Hash> new_argon2id(const std::string& password, const Argon2Cost& cost) {
+core::Result<Argon2Hash> new_argon2id(const std::string& password, const Argon2Cost& cost, const std::string& salt) {
   std::array<std::uint8_t, kSaltBytes> random;
   core::fill_random(random);
   Argon2Hash hash{cost, std::string(reinterpret_cast<const char*>(random.data()), random.size()), {}, Argon2Kind::id};
+  if (!salt.empty()) hash.salt = salt;
   FLEXI_TRY(hash.digest, argon2id(password, hash.salt, cost, kDigestBytes));
   return hash;
 }

@@ -46,7 +46,7 @@ struct Argon2Hash {
 /// @param cost is_bearable()
 /// @return `digest_bytes` bytes; overloaded where the machine has no memory left
 core::Result<std::string> argon2id(const std::string& password, const std::string& salt, const Argon2Cost& cost, std::size_t digest_bytes, Argon2Kind kind = Argon2Kind::id);
-/// @return a new hash with a salt of its own
-core::Result<Argon2Hash> new_argon2id(const std::string& password, const Argon2Cost& cost);
+/// @param salt empty: a random one
+core::Result<Argon2Hash> new_argon2id(const std::string& password, const Argon2Cost& cost, const std::string& salt);
 
 }  // namespace flexi::services::authentication

@@ -14,6 +14,7 @@
 #include "services/authentication/account_rules.hpp"
 #include "services/authentication/foreign_hashes.hpp"
 #include "services/authentication/password_spellings.hpp"
+#include "services/authentication/password_stamp.hpp"
 
 namespace flexi::services::authentication {
 
@@ -48,11 +49,13 @@ awaitable<Result<Reply>> AuthenticationService::handle(core::Request request, Ca
     if (!request.payload.get_if<core::Credentials>()) co_return core::invalid_argument("auth must hold email and password");
     co_return co_await log_in(std::move(request.payload.edit<core::Credentials>()), std::move(context));
   }
-  if (request.action == core::actions::kMeGet) {
+  if (request.action == core::actions::kMeGet || request.action == core::actions::kMeChangePassword) {
     auto* params = request.payload.get_if<core::Json>();
-    if (!params) co_return core::invalid_argument("me.get takes a JSON object with the field token");
+    if (!params) co_return core::invalid_argument(request.action + " takes a JSON object with the field token");
+    if (request.action == core::actions::kMeChangePassword) co_return co_await change_password(*params, std::move(context));
     co_return co_await whose(*params, std::move(context));
   }
+  if (request.action.starts_with("keys.")) co_return co_await keys_.handle(std::move(request), std::move(context));
   co_return co_await user_actions_.handle(std::move(request), std::move(context));
 }
 
@@ -117,30 +120,6 @@ awaitable<Result<bool>> AuthenticationService::is_administrator(core::User user,
   co_return owner && owner.value().id == user.id;
 }
 
-awaitable<Result<Reply>> AuthenticationService::whose(core::Json params, CallContext context) {
-  auto object = runtime::JsonObject::parse(params.text);
-  if (!object) co_return object.error();
-  auto token = object.value().string("token");
-  if (!token) co_return token.error();
-  if (auto known = object.value().nothing_unknown(); !known) co_return known.error();
-  if (!token.value()) co_return core::unauthenticated("a login's token is required: give the header Authorization: Bearer <token>");
-  if (!parts_.tokens) co_return core::unauthenticated("no token is valid here: authentication.token_key_file is not set");
-  auto id = parts_.tokens->check(*token.value(), std::chrono::system_clock::now());
-  if (!id) co_return id.error();
-  auto user = co_await parts_.users.find(id.value(), context);
-  if (!user && user.error().kind != core::ErrorKind::not_found) co_return user.error();
-  if (!user || !user.value().active) co_return core::unauthenticated("the token is not valid, or has expired: log in again", user ? "inactive user" : "no such user");
-  auto administers = co_await is_administrator(user.value(), std::move(context));
-  if (!administers) co_return administers.error();
-  auto data = to_json(user.value());
-  data.pop_back();
-  data += administers.value() ? ",\"administrator\":true}" : ",\"administrator\":false}";
-  Reply reply;
-  reply.message = "ok";
-  reply.data = std::move(data);
-  co_return reply;
-}
-
 void AuthenticationService::renew_behind(std::int64_t id, std::string password, std::string old_hash) {
   // One more than this waits for the user's next login.
   if (renewals_.fetch_add(1) >= kMaxRenewals) {
@@ -160,7 +139,7 @@ void AuthenticationService::renew_behind(std::int64_t id, std::string password, 
 
 awaitable<void> AuthenticationService::renew(std::int64_t id, std::string password, std::string old_hash) {
   const auto context = CallContext::with_timeout(kRenewalTimeout);
-  auto hash = co_await parts_.hasher.hash(std::move(password), context);
+  auto hash = co_await parts_.hasher.hash(std::move(password), context, renewal_salt(old_hash));
   std::optional<core::Error> failure;
   if (!hash) {
     failure = hash.error();

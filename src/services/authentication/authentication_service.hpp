@@ -9,6 +9,7 @@
 #include "core/user_store.hpp"
 #include "runtime/async/task_scope.hpp"
 #include "runtime/telemetry/log_sink.hpp"
+#include "services/authentication/api_keys.hpp"
 #include "services/authentication/lockout.hpp"
 #include "services/authentication/password_hasher.hpp"
 #include "services/authentication/tokens.hpp"
@@ -46,9 +47,10 @@ struct AuthenticationParts {
   core::Handler* logger = nullptr;        ///< takes the entry that each login leaves; null: none is left. Its failing never fails a login
   const Tokens* tokens = nullptr;         ///< null: none are given, and none is valid
   Lockout::Now now = Lockout::Clock::now;
+  core::KeyStore* keys = nullptr;
 };
 
-/// Answers "auth", "me.get" and "users.…". Every refused login gets the same text after the same work: one look-up, then one check of each
+/// Answers "auth", "me.…", "keys.…" and "users.…". Every refused login gets the same text after the same work: one look-up, then one check of each
 /// spelling of the password, whether the user is unknown, inactive or locked out, or the password wrong or empty.
 /// Lifetime/threads: any thread; stop() on the executor before it is destroyed
 class AuthenticationService final : public core::Handler {
@@ -62,6 +64,9 @@ class AuthenticationService final : public core::Handler {
  private:
   core::awaitable<core::Result<core::Reply>> log_in(core::Credentials credentials, core::CallContext context);
   core::awaitable<core::Result<core::Reply>> whose(core::Json params, core::CallContext context);
+  core::awaitable<core::Result<core::Reply>> change_password(core::Json params, core::CallContext context);
+  core::awaitable<core::Result<core::User>> user_of(std::optional<std::string> token, core::CallContext context);
+  core::awaitable<core::Result<void>> confirm_password(core::User user, std::string password, core::CallContext context);
   core::awaitable<void> leave_entry(std::string email, core::CallContext context);
   /// @param known the account; empty: there is none
   void note_failure(Lockout::Attempt& attempt, const std::string& known, const std::string& client);
@@ -73,6 +78,7 @@ class AuthenticationService final : public core::Handler {
   AuthenticationParts parts_;
   const AuthenticationOptions options_;
   UserActions user_actions_;
+  ApiKeys keys_{parts_.keys};
   Lockout lockout_;
   runtime::Metrics::Counter succeeded_, failed_, locked_, renewed_;
   std::atomic<int> renewals_{0};

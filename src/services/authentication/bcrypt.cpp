@@ -28,8 +28,19 @@ bool is_bcrypt(std::string_view hash) {
 
 std::int64_t bcrypt_cost(std::string_view hash) { return (hash[4] - '0') * 10 + (hash[5] - '0'); }
 
-core::Result<std::string> new_bcrypt(const std::string& password, std::int64_t cost) {
-  const std::unique_ptr<char, decltype(&std::free)> setting(::crypt_gensalt_ra("$2b$", static_cast<unsigned long>(cost), nullptr, 0), &std::free);
+std::string bcrypt_salt(std::string_view hash) {
+  constexpr std::string_view kAlphabet = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  std::string salt;
+  for (std::size_t bit = 0; bit < 128; bit += 8) {
+    const auto digits = hash.substr(kPrefixBytes + bit / 6, 2);
+    salt += static_cast<char>((kAlphabet.find(digits[0]) << 6 | kAlphabet.find(digits[1])) >> (4 - bit % 6));
+  }
+  return salt;
+}
+
+core::Result<std::string> new_bcrypt(const std::string& password, std::int64_t cost, const std::string& salt) {
+  const char* bytes = salt.empty() ? nullptr : salt.data();
+  const std::unique_ptr<char, decltype(&std::free)> setting(::crypt_gensalt_ra("$2b$", static_cast<unsigned long>(cost), bytes, static_cast<int>(salt.size())), &std::free);
   if (!setting) return core::internal("internal error", "crypt_gensalt_ra failed");
   auto hash = bcrypt(password, setting.get());
   if (!is_bcrypt(hash)) return core::internal("internal error", "crypt_r refused its own salt");

@@ -16,9 +16,13 @@ inline constexpr std::int64_t kMinBcryptCost = 4, kMaxBcryptCost = 16;
 bool is_bcrypt(std::string_view hash);
 /// @param hash is_bcrypt
 std::int64_t bcrypt_cost(std::string_view hash);
+/// @param hash is_bcrypt
+/// @return 16 bytes
+std::string bcrypt_salt(std::string_view hash);
 
-/// @return a new "$2b$" string with a salt of its own
-core::Result<std::string> new_bcrypt(const std::string& password, std::int64_t cost);
+/// @param salt 16 bytes; empty: a random one
+/// @return a new "$2b$" string
+core::Result<std::string> new_bcrypt(const std::string& password, std::int64_t cost, const std::string& salt);
 /// Computes one bcrypt with the salt and the cost of `setting`.
 /// @return empty where crypt(3) refuses
 std::string bcrypt(const std::string& password, const std::string& setting);

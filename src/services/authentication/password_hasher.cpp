@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/authentication/password_hasher.hpp"
 
-#include <openssl/evp.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -17,6 +15,7 @@
 #include "services/authentication/bcrypt.hpp"
 #include "services/authentication/derived_hash.hpp"
 #include "services/authentication/foreign_hashes.hpp"
+#include "services/authentication/sha256.hpp"
 
 namespace flexi::services::authentication {
 
@@ -74,12 +73,6 @@ bool equal_in_constant_time(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-std::string sha256_in_hex(std::string_view text) {
-  std::array<unsigned char, 32> digest{};
-  EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
-  return runtime::to_hex(digest);
-}
-
 /// A password that is overwritten when its job has gone, run or not.
 struct Password {
   std::string text;
@@ -133,12 +126,12 @@ bool PasswordHasher::is_current(std::string_view hash) const {
   return parsed && parsed->kind == Argon2Kind::id && parsed->cost == options_.argon2_cost();
 }
 
-core::awaitable<core::Result<std::string>> PasswordHasher::hash(std::string password, core::CallContext context) {
-  auto job = [this, password = Password(std::move(password))]() -> core::Result<std::string> {
+core::awaitable<core::Result<std::string>> PasswordHasher::hash(std::string password, core::CallContext context, std::string salt) {
+  auto job = [this, password = Password(std::move(password)), salt = std::move(salt)]() -> core::Result<std::string> {
     give_way_once();
-    if (!options_.uses_argon2()) return new_bcrypt(password.text, options_.cost);
+    if (!options_.uses_argon2()) return new_bcrypt(password.text, options_.cost, salt);
     const Memory::Share share(*memory_, options_.argon2_memory_kib);
-    FLEXI_TRY(auto hash, new_argon2id(password.text, options_.argon2_cost()));
+    FLEXI_TRY(auto hash, new_argon2id(password.text, options_.argon2_cost(), salt));
     return hash.to_string();
   };
   return pool_.run(std::move(job), std::move(context));
@@ -156,7 +149,7 @@ core::awaitable<core::Result<bool>> PasswordHasher::verify(std::string password,
     }
     if (hash.starts_with(kBcryptOfSha256)) {
       hash.erase(0, kBcryptOfSha256.size());
-      const Password digits(sha256_in_hex(password.text));
+      const Password digits(runtime::to_hex(sha256(password.text)));
       return equal_in_constant_time(bcrypt(digits.text, hash), hash);
     }
     auto argon2 = Argon2Hash::parse(hash);

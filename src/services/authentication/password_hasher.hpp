@@ -42,7 +42,8 @@ class PasswordHasher {
 
   /// @param password at most kMaxPasswordBytes, without NUL
   /// @return a new hash of the configured algorithm with a salt of its own; overloaded, deadline_exceeded
-  core::awaitable<core::Result<std::string>> hash(std::string password, core::CallContext context);
+  /// @param salt renewal_salt() of the same password's former hash; empty: a random one
+  core::awaitable<core::Result<std::string>> hash(std::string password, core::CallContext context, std::string salt = {});
   /// Always computes one hash: with the hash's own algorithm and cost, or, where `hash` is none, with the configured ones.
   /// @return whether the password is the hash's; overloaded, deadline_exceeded
   core::awaitable<core::Result<bool>> verify(std::string password, std::string hash, core::CallContext context);

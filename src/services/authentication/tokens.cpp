@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -17,6 +18,7 @@
 #include "runtime/folder_sync.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/text_file.hpp"
+#include "services/authentication/password_stamp.hpp"
 
 namespace flexi::services::authentication {
 
@@ -57,6 +59,12 @@ std::string public_pem(EVP_PKEY* key) {
 }
 
 }  // namespace
+
+bool TokenClaims::is_revoked(const core::User& user, core::Timestamp now) const {
+  if (!stamp.empty()) return stamp != password_stamp(user.password_hash);
+  // A time in the future was written in another zone, and proves nothing.
+  return issued_at_seconds > 0 && issued_at_seconds < seconds(user.updated_at) && user.updated_at < now + std::chrono::minutes(1);
+}
 
 struct Tokens::Impl {
   TokenOptions options;
@@ -105,13 +113,14 @@ core::Result<std::string> Tokens::issue(const core::User& user, core::Timestamp 
   const bool filled = ::jwt_set_alg(made, impl_->algorithm, bytes_of(impl_->signing), static_cast<int>(impl_->signing.size())) == 0 &&
                       ::jwt_add_grant(made, "iss", impl_->options.issuer.c_str()) == 0 &&
                       ::jwt_add_grant(made, "sub", std::to_string(user.id).c_str()) == 0 && ::jwt_add_grant(made, "email", user.email.c_str()) == 0 &&
+                      ::jwt_add_grant(made, "stamp", password_stamp(user.password_hash).c_str()) == 0 &&
                       ::jwt_add_grant_int(made, "iat", seconds(now)) == 0 && ::jwt_add_grant_int(made, "exp", seconds(now) + lifetime) == 0;
   const Text text(filled ? ::jwt_encode_str(made) : nullptr);
   if (!text) return core::internal("internal error", "a token can't be signed");
   return std::string(text.get());
 }
 
-core::Result<std::int64_t> Tokens::check(std::string_view token, core::Timestamp now) const {
+core::Result<TokenClaims> Tokens::check(std::string_view token, core::Timestamp now) const {
   if (token.empty() || token.size() > kMaxBytes || token.find('\0') != token.npos) return refused("no token");
   jwt_t* read = nullptr;
   const int code = ::jwt_decode(&read, std::string(token).c_str(), bytes_of(impl_->checking), static_cast<int>(impl_->checking.size()));
@@ -129,7 +138,8 @@ core::Result<std::int64_t> Tokens::check(std::string_view token, core::Timestamp
   std::int64_t id = 0;
   const auto [end, ec] = std::from_chars(digits.data(), digits.data() + digits.size(), id);
   if (digits.empty() || ec != std::errc() || end != digits.data() + digits.size()) return refused("it names no user");
-  return id;
+  const char* stamp = ::jwt_get_grant(read, "stamp");
+  return TokenClaims{.user_id = id, .issued_at_seconds = std::max(::jwt_get_grant_int(read, "iat"), 0L), .stamp = stamp ? stamp : ""};
 }
 
 core::Result<void> ensure_token_key(const std::string& file) {

@@ -16,6 +16,16 @@ struct TokenOptions {
   std::chrono::milliseconds lifetime{60 * 60 * 1'000};
 };
 
+/// What a valid token says.
+struct TokenClaims {
+  std::int64_t user_id = 0;
+  std::int64_t issued_at_seconds = 0;  ///< since 1970; 0: it does not say
+  std::string stamp{};                 ///< password_stamp() at the login; empty in tokens of version 0.2 and of other programs
+
+  /// Whether the user's password has been set since. Without a stamp, any later change of the account counts.
+  bool is_revoked(const core::User& user, core::Timestamp now) const;
+};
+
 /// Signed tokens (JWT) that say who logged in. One key, one algorithm: the one that the key is for, whatever a token's header says.
 /// Source: RFC 7519; RFC 8725 section 3.1
 /// Lifetime/threads: immutable, any thread
@@ -31,10 +41,10 @@ class Tokens {
   static core::Result<std::unique_ptr<Tokens>> open(const std::string& key_file, TokenOptions options);
   ~Tokens();
 
-  /// @return "header.claims.signature" with iss, sub (the id), email, iat, exp
+  /// @return "header.claims.signature" with iss, sub (the id), email, iat, exp, stamp
   core::Result<std::string> issue(const core::User& user, core::Timestamp now) const;
   /// @return whose it is; unauthenticated where it is not ours, was changed, or has expired (`detail` says which)
-  core::Result<std::int64_t> check(std::string_view token, core::Timestamp now) const;
+  core::Result<TokenClaims> check(std::string_view token, core::Timestamp now) const;
 
  private:
   struct Impl;

@@ -75,8 +75,8 @@ TEST_F(TokensTest, SayWhoseTheyAreUntilTheyExpire) {
     auto token = tokens->issue(ann, now);
     ASSERT_TRUE(token) << algorithm;
     EXPECT_NE(token.value().find(base64url(R"({"alg":")" + algorithm + R"(","typ":"JWT"})")), std::string::npos) << token.value();
-    EXPECT_EQ(tokens->check(token.value(), now).value(), 7) << algorithm;
-    EXPECT_EQ(tokens->check(token.value(), now + std::chrono::minutes(9)).value(), 7);
+    EXPECT_EQ(tokens->check(token.value(), now).value().user_id, 7) << algorithm;
+    EXPECT_EQ(tokens->check(token.value(), now + std::chrono::minutes(9)).value().user_id, 7);
     EXPECT_TRUE(refuses(*tokens, token.value(), now + std::chrono::minutes(10))) << "expired";
   }
 }
@@ -101,7 +101,7 @@ TEST_F(TokensTest, AreRefusedWhereAnythingWasChanged) {
 
 TEST_F(TokensTest, OfAnotherKeyOrIssuerAreRefused) {
   auto tokens = of(kSecret);
-  EXPECT_EQ(tokens->check(hs256(R"({"alg":"HS256"})", claims(), kSecret), now).value(), 7) << "the test makes good ones";
+  EXPECT_EQ(tokens->check(hs256(R"({"alg":"HS256"})", claims(), kSecret), now).value().user_id, 7) << "the test makes good ones";
   EXPECT_TRUE(refuses(*tokens, of(std::string(32, 'x'))->issue(ann, now).value(), now));
   EXPECT_TRUE(refuses(*tokens, hs256(R"({"alg":"HS256"})", claims("", "another"), kSecret), now));
   EXPECT_TRUE(refuses(*tokens, hs256(R"({"alg":"HS256"})", R"({"iss":"flexiconnect","sub":"7"})", kSecret), now)) << "it never expires";
@@ -143,7 +143,7 @@ TEST_F(TokensTest, AKeyIsMadeOnceAndForItsOwnerAlone) {
   EXPECT_EQ(status.st_mode & 0777, 0600u);
   const auto token = Tokens::open(file.string(), options).value()->issue(ann, now).value();
   ASSERT_TRUE(ensure_token_key(file.string()));
-  EXPECT_EQ(Tokens::open(file.string(), options).value()->check(token, now).value(), 7) << "the same key after a restart";
+  EXPECT_EQ(Tokens::open(file.string(), options).value()->check(token, now).value().user_id, 7) << "the same key after a restart";
   std::filesystem::remove(file);
   EXPECT_FALSE(ensure_token_key("/nonexistent/token.key"));
 }

@@ -52,6 +52,15 @@ Problems RouteOptions::validate() const {
   return problems;
 }
 
+void describe_callers(runtime::OptionVisitor& v, std::vector<std::string>& callers) {
+  v.field("callers", callers, "Who may call it: anyone, nobody, or any of users, keys, key:NAME and administrators. Empty: the default, which depends on production (docs/deployment/production.md)");
+}
+
+void BuiltInOptions::describe(runtime::OptionVisitor& v) {
+  describe_callers(v, callers);
+  RouteOptions::describe(v);
+}
+
 void BrokerOptions::describe(runtime::OptionVisitor& v) {
   v.field("attempt_timeout", attempt_timeout, "Time for one transport while another remains to be tried; 0: all of the caller's remaining time", {.least = 0});
   v.field("max_payload_bytes", max_payload_bytes, "Largest payload, as JSON, on any transport; every service must accept this much", {.least = 1024, .most = 1 << 28});

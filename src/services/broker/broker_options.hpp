@@ -32,10 +32,18 @@ struct RouteOptions {
   bool may_repeat() const { return kind != Kind::effect || idempotent; }
 };
 
+/// The setting `callers` of an action.
+void describe_callers(runtime::OptionVisitor& v, std::vector<std::string>& callers);
+
+struct BuiltInOptions : RouteOptions {
+  std::vector<std::string> callers{};
+  void describe(runtime::OptionVisitor& v);
+};
+
 struct BrokerOptions {
-  RouteOptions auth{.kind = RouteOptions::Kind::authentication};
-  RouteOptions log{.kind = RouteOptions::Kind::log, .ack = "accepted"};
-  RouteOptions mail{};
+  BuiltInOptions auth{{.kind = RouteOptions::Kind::authentication}};
+  BuiltInOptions log{{.kind = RouteOptions::Kind::log, .ack = "accepted"}};
+  BuiltInOptions mail{};
   RouteOptions custom{};  ///< for custom actions that bring no options of their own
   std::chrono::milliseconds attempt_timeout{0};
   std::int64_t max_payload_bytes = 1 << 20;

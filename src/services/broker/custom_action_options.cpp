@@ -140,8 +140,9 @@ void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("from", from, "Its sources, in addition to callers of the broker, e.g. nats://host:4222/orders. Entries are as in to (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("when", when, "SQL expression that selects the messages to deliver: payload ->> '$.total' > 100. The others succeed, and count as filtered (docs/guides/flows.md)");
   v.field("shape", shape, "SQL expression whose value is delivered instead of the message: json_object('id', payload -> '$.order.id')");
-  v.field("protected", is_protected, "Only callers with the token of a login, or the administrator's, may use it. If omitted for an action with a signed hook, this applies to callers on other machines",
-          {.audience = runtime::kEveryday, .unset = guards_signed_hook()});
+  v.field("protected", is_protected, "Callers need the token of a login, a key that lists the action, or the administrator's token. If omitted for an action with a signed hook or with database changes, this applies to callers on other machines",
+          {.audience = runtime::kEveryday, .unset = is_protected_remotely()});
+  describe_callers(v, callers);
   describe_journal(v);
   v.group("retry", "Retries of its queued messages", retry);
   route.describe(v);

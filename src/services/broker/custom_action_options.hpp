@@ -43,12 +43,14 @@ struct CustomActionOptions {
   std::chrono::milliseconds retention = std::chrono::days(7);  ///< of delivered messages; 0: they are not kept
   std::int64_t retention_max_bytes = 1 << 30;
   bool protected_is_set = false;  ///< `protected` was given, whether true or false
+  std::vector<std::string> callers{};
+  bool carries_changes = false;  ///< not a setting: it has a change source, or a source and apply=changes
 
   void describe(runtime::OptionVisitor& v);
   void describe_webhooks(runtime::OptionVisitor& v);  ///< the last of these
   void describe_journal(runtime::OptionVisitor& v);
-  /// Whether callers on other machines need a token, because they could otherwise bypass the signature check of `hook`.
-  bool guards_signed_hook() const { return !hook.empty() && hook != "open" && !protected_is_set; }
+  /// Whether callers on other machines need a token, because they could otherwise bypass the signature check of `hook`, or forge changes.
+  bool is_protected_remotely() const { return (carries_changes || (!hook.empty() && hook != "open")) && !protected_is_set; }
   /// The targets of a validated action.
   std::vector<ActionTarget> targets() const;
   /// Whether a consumer of the user's own takes its messages from the queue.

@@ -54,7 +54,7 @@ std::vector<std::string> labels_of(const BrokerParts& parts) {
   for (auto action : {actions::kLogsList, actions::kLogsGet, actions::kLogsCount, actions::kLogsKnown, actions::kLogsTail, actions::kReceiptsGet, actions::kLedgerGet, actions::kMailsList, actions::kMailsGet, actions::kMailsKnown, actions::kMailsDelete, actions::kMailsRelease,
                       actions::kUsersList, actions::kUsersGet, actions::kUsersCreate, actions::kUsersUpdate, actions::kUsersDelete,
                       actions::kUsersResetPassword, actions::kMeGet, actions::kDlqList, actions::kDlqGet, actions::kDlqReplay, actions::kDlqDiscard,
-                      actions::kSystemGet, actions::kLabRun})
+                      actions::kSystemGet, actions::kLabRun, actions::kMeChangePassword, actions::kKeysList, actions::kKeysCreate, actions::kKeysRevoke})
     labels.emplace_back(action);
   return labels;
 }

@@ -5,6 +5,7 @@
 
 #include "drivers/postgres/conninfo.hpp"
 #include "stores/database.hpp"
+#include "stores/postgres/key_store.hpp"
 #include "stores/postgres/ledger.hpp"
 #include "stores/postgres/sent_mails.hpp"
 #include "stores/postgres/user_store.hpp"
@@ -53,6 +54,7 @@ struct PostgresSettings {
     auto database = std::make_shared<drivers::postgres::Database>(postgres, parts.executor, parts.log, parts.metrics, std::move(parts.on_health));
     OpenDatabase open{.stop = [database] { return database->stop(); }};
     if (kept & kUsers) open.users = open_user_store(*database);
+    if (kept & kUsers) open.keys = open_key_store(*database);
     if (kept & kSentMails) open.ledger = open_ledger(*database), open.sent_mails = open_sent_mails(*database, parts.remember_mails);
     database->start();
     return open;

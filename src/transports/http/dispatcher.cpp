@@ -74,8 +74,11 @@ Plan Dispatcher::plan(const Head& head, std::string_view body, const boost::asio
   if (is_probe(plan.target)) {
     plan.answer = probe(plan.target);
   } else if (plan.target == Target::hook) {
-    if (auto understood = plan_hook(plan, head, match, body); !understood) plan.answer = error_answer(understood.error(), status_of(understood.error().kind));
-  } else if (plan.target == Target::hit && body.empty()) {
+    if (auto understood = plan_hook(plan, head, match, body); !understood) {
+      if (hooks_) hooks_->report_refusal(match.value, understood.error());
+      plan.answer = error_answer(understood.error(), status_of(understood.error().kind));
+    }
+  } else if (plan.target == Target::hit && body.empty() && !ingress_.production) {
     plan.answer = answer_hit(body);
   } else if (!takes_any_type(plan.target) && !is_json_type(head.content_type) && (plan.target == Target::action || !body.empty())) {
     plan.answer = refusal(415, "Content-Type must be application/json");
@@ -122,7 +125,8 @@ core::Result<void> Dispatcher::plan_call(Plan& plan, const Head& head, const Rou
   FLEXI_TRY(const auto text, body_text(body, head.content_type, head.content_encoding, max_body_bytes_, buffer));
   if (plan.target == Target::hit) {
     plan.answer = answer_hit(text);
-    return core::ok();
+    if (!ingress_.production || plan.answer->status != 200) return core::ok();
+    plan.answer.reset();  // the broker gives the same answer, after the access check
   }
   plan.handler = handler_of(plan.target);
   return codec_.read(plan, head, match, text, asker);
@@ -148,6 +152,7 @@ core::Result<void> Dispatcher::plan_hook(Plan& plan, const Head& head, const Rou
   plan.request = std::move(call.request);
   plan.context = core::CallContext::with_timeout(kHookPatience);
   plan.context.caller = std::move(call.caller);
+  plan.context.preauthorized = true;
   plan.context.trace = core::TraceContext::from_traceparent(head.traceparent);
   plan.context.add_hop("hook");
   return core::ok();
@@ -169,10 +174,13 @@ std::size_t Dispatcher::max_body_bytes(std::string_view path) const {
 }
 
 Answer Dispatcher::too_large(const Head& head) const {
-  const auto* route = find_route(head.method, head.path).route;
+  const auto match = find_route(head.method, head.path);
+  const auto* route = match.route;
+  const auto message = "the body must be at most " + std::to_string(max_body_bytes(head.path)) + " bytes";
+  if (hooks_ && route && route->target == Target::hook) hooks_->report_refusal(match.value, core::invalid_argument(message, "raise hook_max_body_bytes"));
   // /actions/… has the contract's CORS, but is none of its calls.
   const bool contract = route && is_contract_call(route->target) && route->target != Target::action;
-  auto answer = refusal(contract ? 400 : 413, "the body must be at most " + std::to_string(max_body_bytes(head.path)) + " bytes");
+  auto answer = refusal(contract ? 400 : 413, message);
   complete_refusal(answer, head);
   return answer;
 }

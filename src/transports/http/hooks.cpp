@@ -100,6 +100,12 @@ std::size_t Hooks::max_body_bytes(std::string_view action) const {
   return found == all_->end() ? 0 : found->second.max_body_bytes;
 }
 
+void Hooks::report_refusal(std::string_view action, core::Error error) const {
+  if (std::lock_guard lock(mutex_); !on_refusal_ || !all_->contains(action)) return;
+  error.message.insert(0, "webhook: ");
+  on_refusal_(action, error);
+}
+
 Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now) const {
   const auto all = [this] {
     std::lock_guard lock(mutex_);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -45,6 +46,12 @@ class Hooks {
   /// 0: it has no limit of its own.
   std::size_t max_body_bytes(std::string_view action) const;
 
+  using OnRefusal = std::function<void(std::string_view action, const core::Error&)>;
+  /// Before the server starts.
+  void on_refusal(OnRefusal observer) { on_refusal_ = std::move(observer); }
+  /// Calls the observer, if the action has a hook.
+  void report_refusal(std::string_view action, core::Error error) const;
+
  private:
   struct Hook {
     HookKind kind = HookKind::open;
@@ -55,6 +62,7 @@ class Hooks {
   using All = std::map<std::string, Hook, std::less<>>;
   static core::Result<Hook> make(const HookOptions& options);
 
+  OnRefusal on_refusal_;
   mutable std::mutex mutex_;
   std::shared_ptr<const All> all_ = std::make_shared<All>();
 };

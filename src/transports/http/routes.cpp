@@ -37,6 +37,10 @@ constexpr Route kRoutes[] = {
     {Method::del, "/users/{id}", Target::administer, actions::kUsersDelete},
     {Method::post, "/users/{id}/password", Target::administer, actions::kUsersResetPassword},
     {Method::get, "/me", Target::account, actions::kMeGet},
+    {Method::post, "/me/password", Target::account, actions::kMeChangePassword},
+    {Method::get, "/keys", Target::administer, actions::kKeysList},
+    {Method::post, "/keys", Target::administer, actions::kKeysCreate},
+    {Method::del, "/keys/{name}", Target::administer, actions::kKeysRevoke},
     {Method::get, "/dlq", Target::administer, actions::kDlqList},
     {Method::get, "/dlq/groups", Target::administer, "dlq.groups"},
     {Method::get, "/dlq/{id}", Target::administer, actions::kDlqGet},
@@ -108,6 +112,14 @@ Method method_from(std::string_view token) {
     if (name == token) return method;
   return Method::other;
 }
+
+std::string_view method_name(Method method) {
+  for (auto& [name, known] : kMethods)
+    if (known == method) return name;
+  return {};
+}
+
+std::span<const Route> all_routes() { return kRoutes; }
 
 RouteMatch find_route(Method method, std::string_view path) {
   path = without_last_slash(path);

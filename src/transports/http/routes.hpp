@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,7 @@ namespace flexi::transports::http {
 
 enum class Method { get, head, post, put, del, options, other };
 Method method_from(std::string_view token);
+std::string_view method_name(Method method);
 
 /// What a route does; says which handler answers and which rules hold.
 enum class Target {
@@ -19,7 +21,7 @@ enum class Target {
   action,      ///< services: `POST /actions/{action}`
   hook,        ///< broker: `POST /hooks/{action}`, of actions that have a hook
   administer,  ///< broker or services: reads and administration
-  account,     ///< broker or services: `GET /me`, whose token it is
+  account,     ///< broker or services: `/me`, the account whose token it is
   ping,
   healthz,
   readyz,
@@ -32,6 +34,8 @@ struct Route {
   Target target;
   std::string_view action;   ///< where the route names it
 };
+
+std::span<const Route> all_routes();
 
 struct RouteMatch {
   const Route* route = nullptr;

@@ -89,7 +89,7 @@ core::Result<void> ServerCodec::read(Plan& plan, const Head& head, const RouteMa
     if (!action) return core::invalid_argument("the path's action must be valid UTF-8 with valid %XX escapes");
     request.action = std::move(*action);
     FLEXI_TRY(request.payload, payload_from_json(request.action, body, &plan.ignored));
-  } else {
+  } else if (plan.target != Target::hit) {
     request.action = match.route->action;
     FLEXI_TRY(read_parameters(plan, head, match, body));
   }
@@ -104,8 +104,8 @@ core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const A
   if (request.action == core::actions::kAuth) claims.address = address = client_address(trusted_proxies_, asker.peer, head.forwarded_for);
   if (core::is_administrative(request.action)) {
     FLEXI_TRY(claims.from, judge(rules_, house_, asker));
-  } else if (!core::find_action(request.action)) {
-    if (const auto from = judge(rules_, house_, asker)) claims.from = from.value();  // for actions that have a signed hook
+  } else if (request.action == core::actions::kAuth || !core::find_action(request.action)) {
+    if (const auto from = judge(rules_, house_, asker)) claims.from = from.value();  // for the access policy
   }
   const bool log_grpc = plan.target == Target::log_grpc;
   if (own.id) claims.own_key = *own.id;
@@ -139,7 +139,7 @@ core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, co
     auto value = percent_decode(pair.substr(std::min(equals + 1, pair.size())), true);
     if (!name || !value) return core::invalid_argument("query parameters must be valid UTF-8 with valid %XX escapes");
     // Proxies write it to their logs.
-    if (*name == "password") return core::invalid_argument("password belongs into the body, not into the URL");
+    if (*name == "password" || *name == "current_password") return core::invalid_argument("password belongs into the body, not into the URL");
     if (*name == "token" && plan.target == Target::account) return core::invalid_argument("the token belongs into the header Authorization, not into the URL");
     json.field(*name, *value);
   }
@@ -169,7 +169,7 @@ Answer ServerCodec::answer(const Plan& plan, const core::Result<core::Reply>& re
     if (!error.way.empty()) answer.header("X-Flexi-Way", error.way);
   } else {
     auto& reply = result.value();
-    const bool accepted = is_contract_call(plan.target) && plan.target != Target::action;
+    const bool accepted = is_contract_call(plan.target) && plan.target != Target::action && plan.target != Target::hit;
     answer.status = accepted ? 202 : 200;
     if (!reply.way.empty()) answer.header("X-Flexi-Way", reply.way);
     if (reply.duplicate) answer.header("X-Flexi-Duplicate", "true");
@@ -178,6 +178,7 @@ Answer ServerCodec::answer(const Plan& plan, const core::Result<core::Reply>& re
       answer.header("X-Flexi-Token", reply.token);
       answer.header("Cache-Control", "no-store");
     }
+    if (plan.action == core::actions::kKeysCreate) answer.header("Cache-Control", "no-store");
     if (reply.events) {
       answer.streams = true;
       answer.content_type = "text/event-stream";

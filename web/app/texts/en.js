@@ -496,6 +496,29 @@ export const texts = {
     figures: (rate, p50, p95, p99, errors) => `${rate}/s, p50 ${p50}, p95 ${p95}, p99 ${p99}, errors ${errors}`,
   },
 
+  access: {
+    title: "Access",
+    callers: "Who may call it",
+    refusals: "Refused",
+    open: (names, production) => `Open to other machines without a credential: ${names.join(", ")}.${production ? "" : " To require API keys, set production = true."}`,
+    refusing: "Refusing requests",
+    refused: (row) => `${row.action}: ${row.refused.toLocaleString()} refused. Last reason: ${row.last_refusal}`,
+  },
+
+  keys: {
+    title: "API keys",
+    none: "There are no keys. A key lets a program call the actions that you choose.",
+    add: "Add key",
+    name: "Name",
+    nameHint: "Of the program that will use it, such as shop.",
+    actions: "Actions",
+    actionsHint: "Separated by commas, such as mail, log, orders.",
+    isAdded: (name) => `Copy the key ${name} now: it is not shown again. Send it as Authorization: Bearer <key>.`,
+    revoke: "Revoke",
+    revokeSure: "Revoke permanently?",
+    isRevoked: (name) => `The key ${name} is revoked.`,
+  },
+
   users: {
     title: "Users",
     why: "Only administrators can see the users.",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Try it: one form for everything that can be sent; beside it what went out, what came back and the way between.
 
-import { administer, call, urlOf } from "../api.js";
+import { administer, authorization, call, urlOf } from "../api.js";
 import { copyButton } from "../clipboard.js";
 import { commands } from "../commands.js";
 import { duration, facts, h, pretty, textBlock, time, viewHead } from "../dom.js";
@@ -174,7 +174,8 @@ export function mount(root) {
     received.setAttribute("aria-busy", "true");
     const request = compose(choice);
     const at = new Date().toISOString();
-    const answer = await call(request.method, request.path, request);
+    const answer = await call(request.method, request.path, { ...request, headers: { ...request.headers, ...authorization() } });
+    if (answer.status === 401 && choice.action !== "auth") document.dispatchEvent(new CustomEvent("token-wanted", { detail: { status: 401 } }));
     received.removeAttribute("aria-busy");
     form.busy(false);
     const send = { choice, request, answer, at };

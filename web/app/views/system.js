@@ -16,10 +16,11 @@ export function mount(root) {
   const state = h("span", { className: "pill", id: "system-state", role: "status", "data-tone": "quiet" }, texts.health.checking);
   const notice = h("p", { className: "notice", id: "system-notice", role: "status", hidden: true });
   const problems = h("ul", { className: "notice problems", id: "system-problems", "aria-label": words.problems, hidden: true });
+  const open = h("p", { className: "notice", id: "system-open", hidden: true });
   const map = systemMap();
   const tables = systemTables();
   const ledger = ledgerCard();
-  const content = h("div", { className: "stack", hidden: true }, problems, h("section", { className: "card map-card", "aria-label": words.map }, map.element), ledger.element, tables.element);
+  const content = h("div", { className: "stack", hidden: true }, problems, open, h("section", { className: "card map-card", "aria-label": words.map }, map.element), ledger.element, tables.element);
   root.append(viewHead(words.title, words.about, state), notice, content);
 
   async function refresh() {
@@ -38,6 +39,9 @@ export function mount(root) {
       return notify(state, texts.health.unreachable);
     }
     const model = modelOf(answer.data);
+    const { access } = answer.data;
+    model.problems.push(...(access?.actions ?? []).filter((row) => row.refusing).map(texts.access.refused));
+    notify(open, access?.open.length && texts.access.open(access.open, access.production));
     content.hidden = false;
     state.dataset.tone = model.problems.length ? "warn" : "good";
     notify(state, model.problems.length ? words.notWell(model.problems.length) : words.well);

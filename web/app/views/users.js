@@ -4,6 +4,7 @@
 import { administer } from "../api.js";
 import { h, jointed, notify, sureButton, viewHead, whileVisible } from "../dom.js";
 import { field, formDialog } from "../form-dialog.js";
+import { keysCard } from "../keys-card.js";
 import { session } from "../session.js";
 import { signInCard } from "../sign-in-card.js";
 import { texts } from "../texts.js";
@@ -25,7 +26,8 @@ export function mount(root) {
     h("thead", {}, h("tr", {}, ...words.columns.map((name) => h("th", { scope: "col" }, name)), h("td", {}, h("span", { className: "visually-hidden" }, words.actions)))), body);
   const add = h("button", { type: "button", className: "button primary", id: "users-add", onclick: create }, words.add);
   const card = h("section", { className: "card", "aria-label": words.title }, unreadable, notice, table, rest);
-  root.append(viewHead(words.title, find, add), card);
+  const keys = keysCard();
+  root.append(viewHead(words.title, find, add), card, keys.element);
 
   let users = [];
   const rows = new Map();  // <tr>s by what they show, so that a refresh leaves alone what is being confirmed
@@ -39,7 +41,7 @@ export function mount(root) {
     const answer = await administer("GET", "/users", undefined, { quiet: true });
     const refused = answer.status === 401 || answer.status === 403;
     root.querySelector(".sign-in")?.remove();
-    card.hidden = add.hidden = find.hidden = refused;
+    keys.element.hidden = card.hidden = add.hidden = find.hidden = refused;
     if (refused) {
       root.append(signInCard(words.why, answer));
       stop();
@@ -49,6 +51,7 @@ export function mount(root) {
     if (!answer.ok) return;
     users = answer.data;
     show();
+    await keys.refresh();
   }
 
   function show() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "services/broker/token_gate.hpp"
+#include "services/access/gate.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 #include "runtime/async/shards.hpp"
 
-namespace flexi::services::broker {
+namespace flexi::services::access {
 namespace {
 
 using core::ErrorKind;
@@ -32,17 +32,24 @@ class Scripted final : public core::Handler {
 struct TokenGateTest : testing::Test {
   runtime::Shards shards{1};
   Scripted inner, accounts;
-  TokenGate gate{inner, accounts, [](const std::string& action) { return action == "resize"; }};
+  runtime::Metrics metrics;
+  Policy policy{.rules = {{"resize", {.users = true, .keys = true}}}};
+  Credentials::Clock::time_point now = Credentials::Clock::now();
+  Credentials credentials{&accounts, [this] { return now; }};
+  Refusals refusals{runtime::LogSink::none(), metrics};
+  Gate gate{inner, [this]() -> const Policy& { return policy; }, credentials, refusals};
+  bool has_idempotency_key = false;
 
   core::Result<core::Reply> call(std::string action, std::string bearer, std::string caller = "") {
     core::Request request;
     request.action = std::move(action);
     request.payload = core::Json{};
+    request.id_from_caller = has_idempotency_key;
     core::CallContext context;
     context.bearer = std::move(bearer);
     context.caller = std::move(caller);
     core::Result<core::Reply> result = core::internal("not run");
-    shards.run([](TokenGate& g, core::Request r, core::CallContext c, core::Result<core::Reply>& out) -> core::awaitable<void> {
+    shards.run([](Gate& g, core::Request r, core::CallContext c, core::Result<core::Reply>& out) -> core::awaitable<void> {
       out = co_await g.handle(std::move(r), std::move(c));
     }(gate, std::move(request), std::move(context), result));
     return result;
@@ -50,7 +57,7 @@ struct TokenGateTest : testing::Test {
 };
 
 TEST_F(TokenGateTest, WhatNeedsNoTokenGoesOnWithoutAsking) {
-  for (auto action : {"log", "auth", "blur"}) EXPECT_TRUE(call(action, "eyJ.x.y")) << action;
+  for (auto action : {"log", "auth", "mail"}) EXPECT_TRUE(call(action, "eyJ.x.y")) << action;
   EXPECT_TRUE(call("users.list", "", "admin"));
   EXPECT_TRUE(call("resize", "", "admin"));
   EXPECT_EQ(inner.requests.size(), 5u);
@@ -65,7 +72,7 @@ TEST_F(TokenGateTest, NothingIsAdministeredWithoutACaller) {
 }
 
 TEST_F(TokenGateTest, AnAdministratorsTokenAdministers) {
-  accounts.data = std::string(R"({"email":"a@b","administrator":true})");
+  accounts.data = std::string(R"({"id":1,"email":"a@b","administrator":true})");
   EXPECT_TRUE(call("users.delete", "eyJ.x.y"));
   EXPECT_EQ(accounts.requests.at(0).payload.get<core::Json>().text, R"({"token":"eyJ.x.y"})");
   EXPECT_EQ(inner.contexts.at(0).caller, "admin");
@@ -73,13 +80,13 @@ TEST_F(TokenGateTest, AnAdministratorsTokenAdministers) {
 }
 
 TEST_F(TokenGateTest, AUsersTokenOpensWhatIsProtectedAlone) {
-  for (auto account : {R"({"administrator":false})", "{}", "[]", R"({"administrator":"yes"})", R"({"administrator":1})"}) {
+  for (auto account : {R"({"id":7,"administrator":false})", "{}", "[]", R"({"id":7,"administrator":"yes"})", R"({"id":7,"email":"é %@b","administrator":1})"}) {
     accounts.data = std::string(account);
     EXPECT_EQ(call("users.list", "eyJ.x.y").error().kind, ErrorKind::permission_denied) << account;
   }
   EXPECT_TRUE(inner.requests.empty());
   EXPECT_TRUE(call("resize", "eyJ.x.y"));
-  EXPECT_TRUE(inner.contexts.at(0).caller.empty()) << "a user is no administrator behind the gate";
+  EXPECT_EQ(inner.contexts.at(0).caller, "user:7:%C3%A9%20%25@b") << "a user is no administrator behind the gate";
 }
 
 TEST_F(TokenGateTest, ATokenThatIsNotValidOpensNothing) {
@@ -98,5 +105,37 @@ TEST_F(TokenGateTest, WhoAsksAboutHimselfNeedNotRepeatHisToken) {
   EXPECT_EQ(inner.requests.at(1).payload.get<core::Json>().text, "{}");
 }
 
+TEST_F(TokenGateTest, AnOpenActionOutlastsTheAuthenticationServiceUnlessARepeatCouldBeDoubled) {
+  accounts.data = core::unavailable("down");
+  EXPECT_TRUE(call("blur", "eyJ.x.y"));
+  has_idempotency_key = true;
+  EXPECT_EQ(call("blur", "eyJ.x.y").error().kind, ErrorKind::unavailable);
+  accounts.data = core::unauthenticated("expired");
+  EXPECT_TRUE(call("blur", "eyJ.x.y"));
+  for (auto& context : inner.contexts) EXPECT_EQ(context.caller, "");
+}
+
+TEST_F(TokenGateTest, AKeyIsCachedForItsLifetimeAndNoLonger) {
+  accounts.data = std::string(R"({"name":"shop","actions":["resize"]})");
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(call("resize", "fxk_1"));
+  EXPECT_EQ(accounts.requests.size(), 1u);
+  EXPECT_EQ(inner.contexts.back().caller, "key:shop");
+  accounts.data = core::unavailable("down");
+  EXPECT_FALSE(call("resize", "fxk_2"));
+  now += Credentials::kKeyLifetime / 2;
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(call("resize", "fxk_1"));
+  EXPECT_EQ(accounts.requests.size(), 3u) << "one request refreshes it";
+  now += Credentials::kKeyLifetime / 2;
+  EXPECT_EQ(call("resize", "fxk_1").error().kind, ErrorKind::unavailable);
+}
+
+TEST_F(TokenGateTest, ARevokedKeyStaysRefused) {
+  accounts.data = std::string(R"({"name":"shop","actions":["resize"]})");
+  EXPECT_TRUE(call("resize", "fxk_1"));
+  accounts.data = core::unauthenticated("revoked");
+  now += Credentials::kKeyLifetime / 2;
+  for (auto action : {"resize", "resize", "log"}) EXPECT_EQ(call(action, "fxk_1").error().kind, ErrorKind::unauthenticated);
+}
+
 }  // namespace
-}  // namespace flexi::services::broker
+}  // namespace flexi::services::access

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "services/access/credentials.hpp"
+
+#include "core/key_store.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::services::access {
+
+using core::Result;
+
+namespace {
+
+constexpr std::size_t kMaxEncodedEmailBytes = 990;
+
+/// Printable ASCII, so that every transport can carry it. Empty if it is too long.
+std::string encode_email(std::string_view email) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string text;
+  for (const unsigned char c : email) {
+    if (c > ' ' && c < 0x7f && c != '%') text += static_cast<char>(c);
+    else text.append({'%', kDigits[c >> 4], kDigits[c & 15]});
+  }
+  return text.size() <= kMaxEncodedEmailBytes ? text : std::string();
+}
+
+Result<Identity> read_key(const std::string& data) {
+  FLEXI_TRY(const auto key, runtime::JsonObject::parse(data));
+  FLEXI_TRY(const auto name, key.required_string("name"));
+  FLEXI_TRY(const auto actions, key.strings("actions"));
+  Identity identity{.caller = "key:" + name, .is_key = true};
+  if (actions) identity.actions.insert(actions->begin(), actions->end());
+  return identity;
+}
+
+Result<Identity> read_user(const std::string& data) {
+  FLEXI_TRY(const auto user, runtime::JsonObject::parse(data));
+  FLEXI_TRY(const auto id, user.integer("id"));
+  FLEXI_TRY(const auto email, user.string("email"));
+  if (!id) return core::invalid_argument("id is required");
+  return Identity{.caller = "user:" + std::to_string(*id) + ":" + encode_email(email.value_or("")),
+                  .is_administrator = runtime::text_of_field(data, "administrator") == "true"};
+}
+
+Result<Credentials::Verified> read_identity(const Result<core::Reply>& answer, bool is_key) {
+  if (!answer) {
+    auto error = answer.error();
+    if (error.kind == core::ErrorKind::unauthenticated) return error;
+    error.message = (is_key ? "the API key cannot be verified: " : "whether the token is valid can't be asked: ") + error.message;
+    error.sent = core::Sent::no;
+    return error;
+  }
+  auto identity = is_key ? read_key(answer.value().data) : read_user(answer.value().data);
+  if (!identity) return core::permission_denied("the authentication service did not identify the caller", identity.error().message);
+  return std::make_shared<const Identity>(std::move(identity).value());
+}
+
+}  // namespace
+
+void add_token_field(core::Json& params, const std::string& token) {
+  const auto object = runtime::JsonObject::parse(params.text);
+  if (!object || object.value().has("token")) return;
+  const bool is_empty = params.text.find('"') == std::string::npos;
+  std::string field = is_empty ? "\"token\":" : ",\"token\":";
+  runtime::append_json_string(field, token);
+  params.text.insert(params.text.rfind('}'), field);
+}
+
+Credentials::Verified Credentials::cached(const std::string& key) {
+  const auto now = now_();
+  std::lock_guard lock(mutex_);
+  const auto found = keys_.find(key);
+  if (found == keys_.end()) return nullptr;
+  auto& entry = found->second;
+  const auto age = now - entry.asked_at;
+  if (age >= kKeyLifetime || (age >= kKeyLifetime / 2 && !std::exchange(entry.is_refreshing, true))) return nullptr;
+  return entry.identity;
+}
+
+core::awaitable<Result<Credentials::Verified>> Credentials::verify(std::string bearer, core::CallContext context) {
+  if (!accounts_) co_return core::unauthenticated("this process cannot verify tokens or keys: set peers.authentication");
+  core::Json params{"{}"};
+  add_token_field(params, bearer);
+  const core::Request request{.id = core::MessageId::generate(), .action = std::string(core::actions::kMeGet), .payload = std::move(params)};
+  const bool is_key = bearer.starts_with(core::kKeyPrefix);
+  const auto asked_at = now_();
+  const auto result = read_identity(co_await accounts_->handle(request, std::move(context)), is_key);
+  co_return is_key ? update_cache(bearer, result, asked_at) : result;
+}
+
+Result<Credentials::Verified> Credentials::update_cache(const std::string& key, Result<Verified> result, Clock::time_point asked_at) {
+  std::lock_guard lock(mutex_);
+  if (result) {
+    if (asked_at > forgotten_at_) keys_[key] = {.identity = result.value(), .asked_at = asked_at};
+  } else if (const auto found = keys_.find(key); found != keys_.end()) {
+    if (result.error().kind != core::ErrorKind::unauthenticated && now_() - found->second.asked_at < kKeyLifetime) return found->second.identity;
+    keys_.erase(found);
+  }
+  return result;
+}
+
+void Credentials::forget_keys() {
+  std::lock_guard lock(mutex_);
+  keys_.clear();
+  forgotten_at_ = now_();
+}
+
+}  // namespace flexi::services::access

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "services/access/gate.hpp"
+
+#include <algorithm>
+
+#include "core/key_store.hpp"
+#include "runtime/policies/clock.hpp"
+#include "runtime/text/unicode.hpp"
+
+namespace flexi::services::access {
+
+namespace actions = core::actions;
+using core::CallContext, core::Request;
+
+namespace {
+
+const Identity kAdministrator{.caller = "admin", .is_administrator = true};
+/// How long an open action waits to learn who calls.
+constexpr std::chrono::milliseconds kOptionalTimeout{2'000};
+
+std::string_view action_of(const Request& request) { return request.action.empty() ? kHit : request.action; }
+
+bool admits_anonymous(const Rule& rule, const CallContext& context) { return rule.anyone || (rule.local && context.from_this_machine); }
+
+bool has_example_password(const Request& request) {
+  const auto* login = request.payload.get_if<core::Credentials>();
+  if (!login || login->password != "verysecret") return false;
+  // A database's collation may fold other letters to ASCII ones.
+  return runtime::without_case(login->email) == "admin@example.com" || std::ranges::any_of(login->email, [](unsigned char c) { return c >= 0x80; });
+}
+
+}  // namespace
+
+const Rule& Gate::rule_of(const Request& request) const {
+  const auto& policy = policy_();
+  const auto* rule = policy.find(action_of(request));
+  return rule ? *rule : policy.default_rule();
+}
+
+Gate::Answer Gate::handle(Request request, CallContext context) {
+  auto bearer = std::exchange(context.bearer, {});
+  if (request.action == actions::kMeGet || request.action == actions::kMeChangePassword) {
+    // The authentication service verifies these itself.
+    if (!bearer.empty() && request.payload.get_if<core::Json>()) add_token_field(request.payload.edit<core::Json>(), bearer);
+    return inner_.handle(std::move(request), std::move(context));
+  }
+  if (context.preauthorized) return forward(std::move(request), std::move(context));
+  if (context.caller == kAdministrator.caller) return authorize(std::move(request), std::move(context), kAdministrator);
+
+  const auto& rule = rule_of(request);
+  const bool is_open = admits_anonymous(rule, context);
+  const bool is_key = bearer.starts_with(core::kKeyPrefix);
+  if (!is_open && bearer.empty()) return refuse(request, rule.anonymous_error(action_of(request)));
+  // A built-in service is not told who calls, so a token matters to it only as the scope of an idempotency key.
+  const bool is_unused = bearer.empty() || request.action == actions::kAuth || (!is_key && !request.id_from_caller && core::find_action(request.action));
+  if (is_open && is_unused) return forward(std::move(request), std::move(context));
+  if (const auto identity = is_key ? credentials_.cached(bearer) : nullptr) return authorize(std::move(request), std::move(context), *identity);
+  return verify(std::move(request), std::move(context), std::move(bearer), is_open && !is_key);
+}
+
+Gate::Answer Gate::verify(Request request, CallContext context, std::string bearer, bool is_optional) {
+  // Under another identity, a repeated idempotency key would be another message.
+  const bool may_stay_unknown = is_optional && !request.id_from_caller;
+  const auto lookup = may_stay_unknown ? context.limited_to(std::min(kOptionalTimeout, context.remaining() / 2)) : context;
+  const auto identity = co_await credentials_.verify(std::move(bearer), lookup);
+  if (identity) co_return co_await authorize(std::move(request), std::move(context), *identity.value());
+  if (is_optional && (may_stay_unknown || !core::is_transient(identity.error().kind))) co_return co_await forward(std::move(request), std::move(context));
+  if (identity.error().kind == core::ErrorKind::unauthenticated) co_return co_await refuse(request, identity.error());
+  co_return identity.error();
+}
+
+Gate::Answer Gate::authorize(Request&& request, CallContext&& context, const Identity& identity) {
+  if (const auto& rule = rule_of(request); !admits_anonymous(rule, context))
+    if (const auto allowed = rule.check(action_of(request), identity); !allowed) return refuse(request, allowed.error());
+  context.caller = identity.is_administrator && core::is_administrative(request.action) ? kAdministrator.caller : identity.caller;
+  return forward(std::move(request), std::move(context));
+}
+
+Gate::Answer Gate::forward(Request&& request, CallContext&& context) {
+  if (request.action == actions::kKeysRevoke) return revoke_key(std::move(request), std::move(context));
+  if (!context.from_this_machine && !context.preauthorized && has_example_password(request)) return log_in_as_example(std::move(request), std::move(context));
+  return inner_.handle(std::move(request), std::move(context));
+}
+
+Gate::Answer Gate::log_in_as_example(Request request, CallContext context) {
+  constexpr auto kReason = "the example password is refused from other machines and through proxies: change it, or set example_user = \"yes\"";
+  if (policy_().refuses_example_password) co_return co_await refuse(request, core::unauthenticated("invalid credentials", kReason));
+  auto reply = co_await inner_.handle(std::move(request), context);
+  if (reply) refusals_.warn_of_example_login(context.client);
+  co_return reply;
+}
+
+Gate::Answer Gate::revoke_key(Request request, CallContext context) {
+  auto reply = co_await inner_.handle(std::move(request), std::move(context));
+  credentials_.forget_keys();
+  co_return reply;
+}
+
+Gate::Answer Gate::refuse(const Request& request, core::Error error) {
+  refusals_.add(policy_().rules.contains(request.action) ? request.action : Refusals::kOther, error);
+  error.detail.clear();  // the ingress would log it for every request
+  return runtime::policies::refuse(std::move(error));
+}
+
+}  // namespace flexi::services::access
