@@ -25,7 +25,7 @@ READS = {
 }
 IDS = {"getLog": "entry", "getMail": "letter", "getUser": "1", "getDeadLetter": "dead", "getMessage": "dead", "getReceipt": "entry"}
 ORDER = {"id": 4711, "total": 19.9, "note": "Grüße", "paid": False, "coupon": None, "items": [{"sku": "a", "tags": []}]}
-ANSWER = {"error": False, "message": "ordered", "data": ORDER}
+ANSWER = {"error": False, "message": "ordered", "data": ORDER, "order_id": 4711}
 
 
 def normalised(name):
