@@ -50,6 +50,7 @@ def admitted(name, production, place):
         **dict.fromkeys(("log", "mail", "plain"), default),
         "auth": EVERYONE,
         "hit": default | {"reader"},
+        "POST /": default | {"reader"} if production else EVERYONE,
         "guarded": protected,
         "signed": default if production or trusted else protected,
         "public": anyone,
@@ -142,7 +143,10 @@ class Deployment:
         assert len(self.service.requests) - calls_before == expected_calls
 
 
-@pytest.fixture(scope="module", params=itertools.product(("one", "separate"), ("production", "default")), ids="-".join)
+FURTHER_DEPLOYMENTS = [pytest.param(name, marks=pytest.mark.slow) for name in ("one-default", "separate-production", "separate-default")]
+
+
+@pytest.fixture(scope="module", params=["one-production", *FURTHER_DEPLOYMENTS])
 def deployment(request, tmp_path_factory):
     with contextlib.ExitStack() as stack:
         yield Deployment(request, stack, tmp_path_factory.mktemp("access"), "separate" in request.param, "production" in request.param)
@@ -201,7 +205,7 @@ def test_http_routes(deployment, place):
             def call(_, payload, token, client=client, method=method, path=path):
                 return kind_of(client.request(method, path, headers=bearer(token), **{"params" if method == "GET" else "json": payload}))
 
-            deployment.check(call, [row["action"] or ("hit" if path == "/" else row["route"])], place, process)
+            deployment.check(call, [row["action"] or row["route"]], place, process)
 
 
 def test_a_log_of_the_go_system_has_no_credential(deployment):
