@@ -26,10 +26,8 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # A precompiled header changes with every configure unless its time stamp is left out.
   set(compiler_environment CCACHE_SLOPPINESS=pch_defines,time_macros)
-  if(FLEXI_QUICK)
-    # For the first build: a cache miss runs no separate preprocessor, and the compiler's heap uses huge pages.
-    list(APPEND compiler_environment CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
-  endif()
+  # For the first build: a cache miss runs no separate preprocessor, and the compiler's heap uses huge pages.
+  list(APPEND compiler_environment CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${compiler_environment} ${CCACHE})
 endif()
 string(REGEX MATCH "^[0-9]+" compiler_version ${CMAKE_CXX_COMPILER_VERSION})
@@ -97,12 +95,11 @@ if(NOT FLEXI_SANITIZE)
   target_link_libraries(flexi_allocator INTERFACE PkgConfig::JEMALLOC)
 endif()
 
-# A quick or sanitizer build compiles several sources of a target as one: what they have in common, Asio's templates above all, is read and compiled once.
-# So names in unnamed namespaces are told apart within a folder.
+# Compiles up to ten sources of a target as one unit, so that shared templates, above all Asio's, are compiled once. Names in unnamed
+# namespaces must therefore be unique within a folder. All presets use the same units, so the quick build finds any clash.
+# The profile identifies a file-local function by its unit's name: a source that moves to another unit needs a new `make profile`.
 function(flexi_compile_together target)
-  if(FLEXI_QUICK OR FLEXI_SANITIZE)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
-  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
 endfunction()
 
 # flexi_library(<name> SOURCES … LINKS <our libraries> PRIVATE_LINKS <third party>)
@@ -157,14 +154,19 @@ function(flexi_test name)
 endfunction()
 
 # flexi_bench(<name> SOURCES … LINKS …): a program that measures, in the build folder; only a release is worth measuring.
-# `make test` compiles it, too, so that it keeps up with what it calls.
+# The target `benchmarks` builds them all; CI does so, to keep them compiling.
+add_custom_target(benchmarks)
 function(flexi_bench name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
   if(FLEXI_SANITIZE)
     return()
   endif()
-  add_executable(${name} ${ARG_SOURCES})
+  add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})
+  add_dependencies(benchmarks ${name})
   target_link_libraries(${name} PRIVATE ${ARG_LINKS})
+  if(ARG_LINKS MATCHES "flexi_")
+    target_precompile_headers(${name} REUSE_FROM flexi_core)
+  endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
 
@@ -177,10 +179,14 @@ function(flexi_fuzz name)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     set_property(GLOBAL APPEND PROPERTY FLEXI_FUZZ_TARGETS ${name})
   else()
-    add_executable(${name} ${ARG_SOURCES} ${CMAKE_SOURCE_DIR}/tests/support/run_corpus.cpp)
-    target_precompile_headers(${name} REUSE_FROM flexi_core)
+    if(NOT TARGET run_corpus)
+      add_library(run_corpus OBJECT ${CMAKE_SOURCE_DIR}/tests/support/run_corpus.cpp)
+      target_link_libraries(run_corpus PRIVATE flexi_flags)
+    endif()
+    add_executable(${name} ${ARG_SOURCES} $<TARGET_OBJECTS:run_corpus>)
     add_test(NAME ${name}.corpus COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
     set_tests_properties(${name}.corpus PROPERTIES TIMEOUT 120)
   endif()
+  target_precompile_headers(${name} REUSE_FROM flexi_core)
   target_link_libraries(${name} PRIVATE ${ARG_LINKS})
 endfunction()

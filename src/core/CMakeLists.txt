@@ -1,16 +1,13 @@
 flexi_library(flexi_core SOURCES asio.cpp batch.cpp dead_letters.cpp error.cpp hops.cpp message_id.cpp payload.cpp progress.cpp random.cpp request.cpp call_context.cpp source_hop.cpp timestamp.cpp via.cpp)
 # The one precompiled header: what almost every source needs, and nothing of a single adapter's. The tests have it with GoogleTest.
-target_precompile_headers(flexi_core PRIVATE precompiled.hpp)
-if(FLEXI_QUICK)
-  # … and what takes long to read.
-  find_package(simdjson CONFIG REQUIRED)
-  target_compile_definitions(flexi_core PRIVATE $<TARGET_PROPERTY:simdjson::simdjson,INTERFACE_COMPILE_DEFINITIONS>)
-  target_precompile_headers(flexi_core PRIVATE <simdjson.h> <boost/json.hpp> <filesystem> <fstream> <future> <list> <random> <set> transport.hpp
-                            dead_letters.hpp destination.hpp ledger.hpp log_store.hpp receipt.hpp shared_journal.hpp source.hpp timestamp.hpp user_store.hpp)
-endif()
+set(core_headers transport.hpp dead_letters.hpp destination.hpp ledger.hpp log_store.hpp receipt.hpp shared_journal.hpp source.hpp timestamp.hpp user_store.hpp)
+set(standard_headers <filesystem> <fstream> <future> <list> <random> <set>)
+find_package(simdjson CONFIG REQUIRED)
+target_compile_definitions(flexi_core PRIVATE $<TARGET_PROPERTY:simdjson::simdjson,INTERFACE_COMPILE_DEFINITIONS>)
+target_precompile_headers(flexi_core PRIVATE precompiled.hpp <simdjson.h> <boost/json.hpp> ${standard_headers} ${core_headers})
 flexi_test(core_test SOURCES core_test.cpp LINKS flexi_core)
 if(TARGET core_test)
-  target_precompile_headers(core_test PRIVATE precompiled.hpp <gtest/gtest.h>)
+  target_precompile_headers(core_test PRIVATE precompiled.hpp <gtest/gtest.h> <gmock/gmock.h> ${standard_headers} ${core_headers})
 endif()
 # A package keeps its headers' old times, so an upgraded one would go unseen, and clang refuses what was precompiled of the former. dpkg's list
 # of a package's files is as new as its installation.
