@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Records which C++ files have passed a check, by content, in the user's cache. All clones share the records; CI ignores them."""
+"""Records which C++ files have passed a check, by content, in the user's cache. All clones share the records."""
 
 import functools
 import hashlib
@@ -57,7 +57,7 @@ class Check:
         self.key = hashlib.sha256(text.replace(str(ROOT), "").encode()).hexdigest()
 
     def has_passed(self) -> bool:
-        return not os.environ.get("CI") and bool(toolchain_versions()) and (FOLDER / self.key).exists()
+        return bool(toolchain_versions()) and (FOLDER / self.key).exists()
 
     def record_pass(self) -> None:
         FOLDER.mkdir(parents=True, exist_ok=True)

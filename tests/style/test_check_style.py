@@ -110,7 +110,6 @@ def test_checks_only_the_named_files_and_folders(tree):
 
 
 def test_a_file_is_linted_again_when_an_indirect_include_changes(tree, monkeypatch):
-    monkeypatch.delenv("CI", raising=False)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tree.root / "build/cache"))
     core = tree.root / "src/core"
     (core / "inner.hpp").write_text("using Number = double;\n")
@@ -124,3 +123,12 @@ def test_a_file_is_linted_again_when_an_indirect_include_changes(tree, monkeypat
     (core / "inner.hpp").write_text("using Number = int;\n")
     for _ in range(2):
         assert "bugprone-integer-division" in tree.check(core / "half.cpp")[1]
+
+
+def test_a_new_use_finds_the_fault_of_a_template_that_has_passed(tree, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tree.root / "build/cache"))
+    (tree.root / "src/core/half.hpp").write_text("#pragma once\ndouble half(auto x) { return 1.0 * (x / 2); }\n")
+    assert tree.check()[0] == 0
+    (tree.root / "src/core/use.cpp").write_text('#include "half.hpp"\ndouble use() { return half(1); }\n')
+    for _ in range(2):
+        assert "src/core/half.hpp:2: result of integer division" in tree.check()[1]
