@@ -3,6 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(flexiconnect VERSION 0.2.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
+include(Requirements)
 include(FlexiConnect)
 
 option(FLEXI_TESTS "Take in tests/ and bench/, which an image is built without" ON)

@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The page, the API's description and the library that draws the lab's charts become part of the binary: one generated source with their bytes.
 file(GLOB_RECURSE web_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/web/*)
-# Debian's libjs-chart.js, so that no copy of it lies here.
-find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_DEFAULT_PATH REQUIRED)
-find_file(CHART_JS_LICENCE copyright PATHS /usr/share/doc/libjs-chart.js NO_DEFAULT_PATH REQUIRED)
+include(ChartJs)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cpp)
 add_custom_command(
   OUTPUT ${embedded}
