@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test build quick run run-services test test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-test build quick run run-services test test-changed test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -40,11 +40,13 @@ run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, Rab
 	@exec tools/run-services $(QUICK)/flexiconnect $(ARGS)
 
 test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with SLOW=yes also the slow ones; the last line counts them
-	@ninja -C $(QUICK)
-	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast)
+	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast) $(ARGS)
+
+test-changed: deps-test $(QUICK)/build.ninja ## lint and test what differs from the upstream branch, or from the commit BASE
+	@tools/test-changed --build $(QUICK) $(if $(BASE),--base $(BASE)) $(ARGS)
 
 test-programs: deps-test quick # the program, and the peers that the Python tests start
-	@ninja -C $(QUICK) kafka_mock sync_recorder rpc_call grpc_test_server grpc_test_client grpcpp_peer
+	@ninja -C $(QUICK) test_programs
 
 test-services: test-programs ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
 	@tools/deps services
@@ -53,8 +55,8 @@ test-services: test-programs ## test with one process per service, a real Kafka,
 soak: test-programs ## test 20 s outages, repeated kills, and random faults for MINUTES; SEED repeats a run
 	@FLEXI_SOAK_MINUTES=$(MINUTES) FLEXI_SOAK_SEED=$(SEED) tools/soak $(QUICK)/flexiconnect $(ARGS)
 
-test-all: ## build the release and the benchmarks, run every test suite, and list what was skipped
-	@tools/test-all
+test-all: ## run every suite, and record each result (ARGS=--failed reruns the parts that have not passed)
+	@tools/test-all $(ARGS)
 
 deb: build ## build the Debian package (docs/deployment/packages.md)
 	@cd $(BUILD) && cpack -G DEB && rm -rf _CPack_Packages
@@ -99,7 +101,7 @@ profile: deps-test ## record the profile that optimises the release (cmake/relea
 bench-programs: # what bench measures, in the release build
 	@tools/deps build bench
 	@$(MAKE) --no-print-directory $(BUILD)/build.ninja
-	@ninja -C $(BUILD) flexiconnect sqlite_commit_bench path rpc_bench go_calls grpcpp_path amqp_bench bcrypt_bench postgres_lookups mongo_insert_bench mail_bench
+	@ninja -C $(BUILD) flexiconnect benchmarks
 
 bench: bench-programs ## benchmark against nginx, SQLite, grpc++, librabbitmq, crypt(3), pgbench and libmongoc in one run
 	@/usr/bin/python3 bench/run.py $(BUILD)

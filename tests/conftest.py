@@ -18,6 +18,7 @@ import gate as gates  # noqa: E402
 import mongodb as mongo  # noqa: E402
 import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
+import selection  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 # `make test` leaves these out unless SLOW=yes, and the browser tests too. Each is the start of a test's id.
@@ -34,8 +35,20 @@ SLOW = (
     "endpoints/test_conformance.py::test_order_is_kept_through_an_outage",
     "endpoints/test_conformance.py::test_our_process_is_killed_while",
     "endpoints/test_cron.py::test_comes_every_minute",
+    "style/",
     "system/test_amqp_outage.py",
+    "tools/",
 )
+
+
+def pytest_addoption(parser):
+    parser.addoption("--select", action="append", default=[], metavar="PREFIX[@PATTERN]", help="run only these tests (tests/support/selection.py)")
+
+
+def pytest_ignore_collect(collection_path, config):
+    if config.option.select and collection_path.is_file():
+        return not selection.selects_file(config.option.select, str(collection_path.relative_to(config.rootpath))) or None
+    return None
 
 
 def pytest_configure():
@@ -53,13 +66,17 @@ def group_of(item):
     """Whose tests one worker runs one after another, since they share what is costly to start; None: any worker may run it at any time."""
     if "restartable_rabbitmq" in item.fixturenames:
         return "restartable_rabbitmq"
+    if "connector_servers" in item.fixturenames:
+        return item.callspec.params["running"].__name__.lower()
     fixtures = item._fixtureinfo.name2fixturedefs.values()
     return item.path.stem if any(each[-1].scope == "module" for each in fixtures) else None
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(config, items):
     """What takes long comes first: at the end no worker is to be left alone with it."""
+    if config.option.select:
+        items[:] = [item for item in items if selection.selects_test(config.option.select, item)]
     if "PYTEST_XDIST_WORKER" not in os.environ:
         return
     groups = {item: group_of(item) for item in items}
@@ -82,6 +99,15 @@ def started_once(tmp_path_factory, kind=rabbit, name="rabbitmq"):
         if not known.exists():
             known.write_text(json.dumps(kind.Server().begin(watched_pid=owner).made))
         return kind.Server(json.loads(known.read_text()))
+
+
+@pytest.fixture(scope="session")
+def connector_servers():
+    """The started systems of endpoints/running.py, by class. All modules share them, and one worker runs all tests of a system."""
+    started = {}
+    yield started
+    for system in started.values():
+        system.end()
 
 
 @pytest.fixture(scope="session")

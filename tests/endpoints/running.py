@@ -20,13 +20,16 @@ def systems():
 
 
 @pytest.fixture(params=list(systems()), ids=lambda kind: kind.__name__.lower(), scope="module")
-def running(request, tmp_path_factory):
+def running(request, tmp_path_factory, connector_servers):
     if missing := request.param.missing():
         pytest.skip(missing)
-    system = request.param(tmp_path_factory.mktemp(request.param.__name__.lower()))
-    system.start()
-    yield system
-    system.end()
+    if request.param not in connector_servers:
+        while connector_servers:  # an idle server still uses CPU
+            connector_servers.popitem()[1].end()
+        system = request.param(tmp_path_factory.mktemp(request.param.__name__.lower()))
+        system.start()
+        connector_servers[request.param] = system
+    return connector_servers[request.param]
 
 
 @pytest.fixture

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What `make test-changed` selects."""
+
+import subprocess
+import sys
+
+import pytest
+from tool_tree import ROOT, tree  # noqa: F401
+
+sys.path.append(str(ROOT / "tools"))
+
+from changed_tests import select  # noqa: E402
+
+
+@pytest.mark.parametrize(
+    "path",
+    [
+        "src/core/record.hpp",
+        "src/drivers/endpoint/new.cpp",
+        "src/connectors/CMakeLists.txt",
+        "src/connectors/deleted/source.cpp",
+        "src/transports/http/server.cpp",
+        "src/stores/journal/new.cpp",
+        "tests/conftest.py",
+        "tests/support/gate.py",
+        "tests/system/data/journal.db.xz",
+        "new/folder/file",
+    ],
+)
+def test_a_shared_or_unknown_path_selects_everything(path):
+    assert select(["README.md", path]).unknown_paths == [path]
+
+
+def test_a_connector_selects_its_own_tests():
+    selection = select(["src/connectors/redis/source.cpp"])
+    assert selection.cpp_folders == {"src/connectors/redis"}
+    command = [sys.executable, "-m", "pytest", "tests", "--collect-only", "-q", *(f"--select={selector}" for selector in selection.python)]
+    ids = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True, timeout=300).stdout
+    for wanted in ("test_redis_recovery.py::", "test_goes_out[redis-copy]", "test_round_trip.py::", "test_stored_formats.py::", "test_layers.py::"):
+        assert wanted in ids
+    for unwanted in ("test_goes_out[kafka-copy]", "test_contract.py"):
+        assert unwanted not in ids
+
+
+@pytest.mark.parametrize(
+    ("path", "wanted"),
+    [
+        ("tests/endpoints/test_nats.py", "endpoints/test_stored_formats.py"),  # through test_nats_streams.py
+        ("tests/endpoints/syslog_system.py", "endpoints/@syslog"),
+        ("tests/system/smtp_support.py", "system/"),  # through conftest.py
+        ("docs/reference/matrix.md", "system/test_matrix.py"),
+        ("web/index.html", "system/test_page"),
+        ("src/connectors/postgres/changes/slots.cpp", "src/connectors/postgres"),
+        ("src/runtime/config/config_fuzz.cpp", "src/runtime"),
+        ("src/transports/grpc/server.cpp", "tests/conformance/transports"),
+    ],
+)
+def test_a_path_selects_the_tests_that_depend_on_it(path, wanted):
+    selection = select([path])
+    assert not selection.unknown_paths
+    assert wanted in selection.python | selection.cpp_folders
+
+
+def test_committed_moved_and_untracked_files_count(tree):
+    for tool in ("check-style", "check-headers", "run-tests"):
+        tree.fake(f"tools/{tool}", f'[ "$FAIL" != {tool} ]')
+    tree.fake("ninja")
+    for name in "abcde":
+        tree.write(f"src/connectors/{name}/CMakeLists.txt")
+    tree.write("src/connectors/a/moved.cpp", "int moved;\n")
+    tree.commit()
+    assert "BASE=main" in tree.run("tools/test-changed", status=1)
+    tree.run("git", "switch", "--create", "work", "--track", "main")
+    assert "no test ran" in tree.run("tools/test-changed")
+
+    tree.run("git", "mv", "src/connectors/a/moved.cpp", "src/connectors/b")
+    tree.commit()
+    tree.write("src/connectors/c/CMakeLists.txt", "# edited\n")
+    tree.write("src/connectors/d/untracked.hpp")
+    assert "failed: tools/check-style" in tree.run("tools/test-changed", status=1, FAIL="check-style")
+    style, _, tests = tree.calls()
+    assert style.endswith("build/quick src/connectors/b/moved.cpp src/connectors/c/CMakeLists.txt src/connectors/d/untracked.hpp")
+    assert "--only src/connectors/a src/connectors/b src/connectors/c src/connectors/d --select" in tests
+
+    tree.write("unknown")
+    tree.run("tools/test-changed")
+    assert tree.calls()[-1] == "tools/run-tests build/quick"
