@@ -190,3 +190,14 @@ groups:
         annotations:
           summary: "repeated failed logins were throttled {{ $value }} times in 10 minutes"
           action: "the authentication service's log names accounts and addresses"
+      - alert: RequestsRefused
+        # An action's series starts at its first refusal, which increase() would miss. "(other)" is mostly scanners.
+        expr: >
+          sum by (action) (
+            (flexi_access_refused_total{action!="(other)"} unless last_over_time(flexi_access_refused_total[1d] offset 15m))
+            or increase(flexi_access_refused_total{action!="(other)"}[15m])
+          ) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "calls or webhooks for {{ $labels.action }} were refused in the last 15 minutes"
+          action: "flexiconnect status shows the last reason; check the caller's key or the hook's secret"

@@ -127,3 +127,23 @@ tests:
           - {labels: '{alertname="SlowRequests", action="log"}', value: 1}
           - {labels: '{alertname="CallersFail"}', value: 1}
           - {labels: '{alertname="WayFails", action="log"}', value: 1}
+
+  - name: a single refusal fires for 15 minutes, but unknown actions and missed scrapes do not
+    interval: 1m
+    input_series:
+      - {series: 'flexi_access_refused_total{action="(other)"}', values: 0+5x60}
+      - {series: 'flexi_access_refused_total{action="first"}', values: _x30 1x30}
+      - {series: 'flexi_access_refused_total{action="again"}', values: 3x29 4x30}
+      - {series: 'flexi_access_refused_total{action="gap"}', values: 3x9 _x15 3x35}
+    promql_expr_test:
+      - expr: &refused 'count by (action) (ALERTS{alertstate="firing", alertname="RequestsRefused"})'
+        eval_time: 29m
+        exp_samples: []
+      - expr: *refused
+        eval_time: 32m
+        exp_samples:
+          - {labels: '{action="first"}', value: 1}
+          - {labels: '{action="again"}', value: 1}
+      - expr: *refused
+        eval_time: 47m
+        exp_samples: []
