@@ -9,8 +9,9 @@ install(FILES ${debian}/flexiconnect.service ${debian}/flexiconnect@.service ${d
 install(FILES ${debian}/token-key.conf DESTINATION usr/lib/systemd/system/flexiconnect@authentication.service.d COMPONENT deb)
 install(FILES ${debian}/sysusers.conf DESTINATION usr/lib/sysusers.d RENAME flexiconnect.conf COMPONENT deb)
 install(FILES ${debian}/sysctl.conf DESTINATION usr/lib/sysctl.d RENAME 00-flexiconnect.conf COMPONENT deb)
-file(GLOB settings CONFIGURE_DEPENDS ${debian}/*.env ${debian}/*.toml)
+file(GLOB settings CONFIGURE_DEPENDS ${debian}/*.env)
 install(FILES ${settings} DESTINATION etc/flexiconnect PERMISSIONS OWNER_READ OWNER_WRITE COMPONENT deb)
+install(FILES ${debian}/initial/flexiconnect.toml ${debian}/initial/services.toml DESTINATION usr/share/flexiconnect/initial COMPONENT deb)  # for postinst
 install(FILES ${debian}/copyright ${CMAKE_SOURCE_DIR}/docs/deployment/packages.md DESTINATION ${doc} COMPONENT deb)  # the units refer to packages.md
 install(FILES ${debian}/lintian-overrides DESTINATION usr/share/lintian/overrides RENAME flexiconnect COMPONENT deb)
 configure_file(${debian}/changelog ${CMAKE_BINARY_DIR}/debian/changelog @ONLY)

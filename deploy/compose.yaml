@@ -6,8 +6,10 @@
 #   HTTP_PORT, HTTPS_PORT   the proxy's
 #   SITE, BACKEND   the proxy's names of the page's site and the broker's; domains that lead here get certificates by themselves
 #   BROKER_URL, ORIGINS      where the browser finds the broker, and the page's origins, which may administer
+#   MAX_BODY_BYTES     the largest request body that the proxy accepts
 #   MONGO_IMAGE, RABBITMQ_IMAGE   other versions, such as those that created the volumes
 #   EXAMPLE_USER       yes: admin@example.com / verysecret is made in an empty database
+#   FLEXI_PRODUCTION   true: callers need keys. Set it in deploy/.env, so that no command omits it; it is passed on only if set
 
 x-image: &image
   restart: unless-stopped
@@ -44,6 +46,9 @@ services:
       FLEXI_PROFILE: container
       AMQP_URI_FILE: /run/secrets/amqp_uri
       FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+      FLEXI_PRODUCTION:
+      # In production, the broker refuses the example password unless this is yes.
+      FLEXI_EXAMPLE_USER: ${EXAMPLE_USER:-auto}
       FLEXI_SPOOL_DIRECTORY: /var/spool/flexiconnect
       FLEXI_HTTP_TRUSTED_PROXIES: ${EDGE_SUBNET:-172.30.80.0/24}
       FLEXI_HTTP_ALLOWED_ORIGINS: ${ORIGINS:-http://localhost:8081,http://127.0.0.1:8081,https://localhost}
@@ -70,6 +75,7 @@ services:
       FLEXI_PROFILE: container
       DSN_FILE: /run/secrets/dsn
       FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+      FLEXI_PRODUCTION:
       FLEXI_AUTHENTICATION_TOKEN_KEY_FILE: /run/secrets/token_key
       FLEXI_EXAMPLE_USER: ${EXAMPLE_USER:-yes}
     secrets: [dsn, admin_token, token_key]
@@ -87,6 +93,7 @@ services:
       FLEXI_PROFILE: container
       MONGO_URI_FILE: /run/secrets/mongo_uri
       FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+      FLEXI_PRODUCTION:
     secrets: [mongo_uri, admin_token]
     networks: [services, data]
     depends_on:
@@ -101,6 +108,7 @@ services:
       # The ledger of the mails that were sent.
       DSN_FILE: /run/secrets/dsn
       FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+      FLEXI_PRODUCTION:
       MAIL_HOST: ${MAIL_HOST:-mailhog}
       MAIL_PORT: ${MAIL_PORT:-1025}
       MAIL_ENCRYPTION: ${MAIL_ENCRYPTION:-none}
@@ -121,6 +129,7 @@ services:
       FLEXI_PROFILE: container
       AMQP_URI_FILE: /run/secrets/amqp_uri
       FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
+      FLEXI_PRODUCTION:
     secrets: [amqp_uri, admin_token]
     networks: [services, data]
     depends_on:
@@ -145,6 +154,7 @@ services:
     environment:
       SITE: ${SITE:-localhost}
       BACKEND: ${BACKEND:-backend.localhost}
+      MAX_BODY_BYTES: ${MAX_BODY_BYTES:-2000000}
     volumes:
       - caddy-data:/data
       - caddy-config:/config

@@ -38,12 +38,15 @@ swarm-join-token: ## print the command with which another machine joins (ROLE=wo
 	@docker swarm join-token $(or $(ROLE),worker)
 
 swarm-secrets: ## create the stack's missing secrets from the files in deploy/secrets (or SECRETS=…)
+	@deploy/swarm-options record $(STACK)
 	@deploy/swarm-secrets $(STACK) $(SECRETS)
 	@$(call with_journal,deploy/swarm-secrets $(STACK) $(SECRETS) journal)
 
-swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host SHARED_JOURNAL=yes)
-	docker stack deploy --prune $(RESOLVE) $(foreach file,deploy/swarm.yml $(call with_journal,deploy/shared-journal/swarm.yml) $(FILES),--compose-file $(file)) $(STACK)
+swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host PRODUCTION=yes|no SHARED_JOURNAL=yes)
+	options=$$(deploy/swarm-options files $(STACK)) && \
+	  docker stack deploy --prune $(RESOLVE) --compose-file deploy/swarm.yml $$options $(foreach file,$(call with_journal,deploy/shared-journal/swarm.yml) $(FILES),--compose-file $(file)) $(STACK)
 	@deploy/swarm-wait $(STACK) $(WAIT)
+	@deploy/swarm-options verify $(STACK)
 
 swarm-scale: ## scale SERVICE=… to N=… tasks, and wait until they run
 	$(call swarm_needs,SERVICE N,SERVICE=logger-service N=3)docker service scale $(STACK)_$(SERVICE)=$(N)

@@ -6,6 +6,7 @@
 #   PROXY_ENDPOINT, PROXY_ORDER  follow from it (deploy/swarm.mk): vip and start-first, or dnsrr and stop-first
 #   SITE, BACKEND            names of the page's site and the broker's
 #   BROKER_URL, ORIGINS      where the browser finds the broker, and the page's origins, which may administer
+#   MAX_BODY_BYTES           the largest request body that the proxy accepts
 #   MONGO_IMAGE, RABBITMQ_IMAGE  other versions, such as those that created the volumes
 #   ENDPOINT_MODE            dnsrr, or vip, which wants IPVS; our services ask for tasks by name
 version: "3.8"
@@ -92,6 +93,7 @@ services:
     environment:
       SITE: ${SITE:-localhost}
       BACKEND: ${BACKEND:-backend.localhost}
+      MAX_BODY_BYTES: ${MAX_BODY_BYTES:-2000000}
       UPSTREAM_KEEPALIVE: 2s
       # All tasks of a service, whether it has a virtual address or not.
       FRONT_END_HOST: tasks.front-end

@@ -30,6 +30,7 @@ SLOW = (
     "chaos/test_queues.py",
     "cluster/test_failover.py",
     "deploy/test_deb.py",
+    "deploy/test_proxy_recipe.py::test_25_mib",
     "deploy/test_proxy_updates.py",
     "deploy/test_systemd.py",
     "endpoints/test_conformance.py::test_order_is_kept_through_an_outage",

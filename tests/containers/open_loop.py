@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Load at a constant rate, whatever becomes of it: each request has its moment, and its time counts from then on.
 
-    open_loop.py --rate 60 --mark WORD --broker URL [--page URL] [--host NAME] --out FILE
+    open_loop.py --rate 60 --mark WORD --broker URL [--page URL] [--host NAME] [--api-key KEY] --out FILE
 
 Runs until SIGTERM, then waits for what is under way. FILE gets a JSON object a line: when (seconds since the epoch), kind, key, status or error, ms,
 way. A request is sent once and never again, so that a failure of the other side is one here. Each has a key of its own, which stands in what is
@@ -95,12 +95,15 @@ class Load:
         self.broker = Client(arguments.broker, arguments.host)
         self.page = Client(arguments.page, arguments.page_host) if arguments.page else None
         self.out = open(arguments.out, "w")  # noqa: SIM115  open as long as the load is
+        self.authorization = (("Authorization", f"Bearer {arguments.api_key}"),) if arguments.api_key else ()
         self.under_way = set()
         self.numbers = itertools.count()
 
     async def one(self, kind, due):
         key = f"{self.mark}-{next(self.numbers):06d}"
         method, path, content, headers, right = request_of(kind, key)
+        if kind not in ("page", "auth"):
+            headers += self.authorization
         line = {"at": time.time(), "kind": kind, "key": key}
         try:
             client = self.page if kind == "page" else self.broker
@@ -180,6 +183,7 @@ def main():
     parser.add_argument("--mark", required=True, help="stands before the keys of this run, and is the name of its log entries")
     parser.add_argument("--broker", required=True)
     parser.add_argument("--host", help="the Host header, where the URL names an address")
+    parser.add_argument("--api-key", help="sent with logs and mails")
     parser.add_argument("--page")
     parser.add_argument("--page-host")
     parser.add_argument("--out", required=True)

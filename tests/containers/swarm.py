@@ -122,6 +122,14 @@ class Cluster:
         self.make("swarm-deploy", "TAG=one")
         self.token = (self.folder / "secrets/admin_token").read_text().strip()
         eventually(lambda: self.call("POST", "/handle", {"action": "log", "ack": "stored", "log": {"name": "first", "data": "entry"}})[0] == 202, "a stored entry")
+        eventually(lambda: self.call("GET", "/keys")[0] == 200, "the users' database")
+        self.key = self.add_key("shop", "mail,log")
+
+    def add_key(self, name, actions):
+        """As docs/deployment/swarm.md does it."""
+        task = self.first.containers("authentication-service")[0]
+        return self.first.docker("exec", task.name, "flexiconnect", "keys", "add", name, "--actions", actions, "--url", "http://127.0.0.1",
+                                 "--token-file", "/run/secrets/admin_token")
 
     def add_node(self, number, kept=KEPT):
         node = Node(self.wire, number, kept)
@@ -153,11 +161,12 @@ class Cluster:
     def wait_until_all_run(self, seconds=180):
         self.first.engine.run("deploy/swarm-wait", STACK, str(seconds), cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
 
-    def call(self, method, path, body=None, host=BROKER, node=None):
-        """Through the proxy. @return (status, JSON or text); status 0: no answer"""
+    def call(self, method, path, body=None, host=BROKER, node=None, bearer=None):
+        """Through the proxy, as the administrator or with `bearer` ("": anonymously). @return (status, JSON or text); status 0: no answer"""
         node = node or self.first
-        words = ["curl", "-sk", "--max-time", "12", "--resolve", f"{host}:443:{node.address}", "-X", method, "-H", f"Authorization: Bearer {self.token}",
-                 "-w", "\n%{http_code}", f"https://{host}{path}"]
+        words = ["curl", "-sk", "--max-time", "12", "--resolve", f"{host}:443:{node.address}", "-X", method, "-w", "\n%{http_code}", f"https://{host}{path}"]
+        if bearer != "":
+            words += ["-H", f"Authorization: Bearer {bearer or self.token}"]
         if body is not None:
             words += ["-H", "Content-Type: application/json", "-d", json.dumps(body)]
         said, _, status = node.engine.run(*words, capture_output=True, text=True).stdout.rpartition("\n")
@@ -201,7 +210,7 @@ class Load:
         self.out = cluster.folder / f"{self.mark}.jsonl"
         at = f"https://{cluster.first.address}"
         command = ["/usr/bin/python3", HERE / "open_loop.py", "--rate", rate, "--logins", logins, "--mark", self.mark, "--broker", at, "--host", BROKER, "--page", at,
-                   "--page-host", PAGE, "--out", self.out]
+                   "--page-host", PAGE, "--api-key", cluster.key, "--out", self.out]
         self.process = subprocess.Popen(cluster.first.engine.inside(*command), preexec_fn=with_parent)
         self.lines = None
 

@@ -48,6 +48,30 @@ def test_every_service_answers_through_the_proxy(cluster):
     assert cluster.call("GET", "/", host=PAGE)[0] == 200
 
 
+def test_anonymous_mail_is_refused_and_mail_with_a_key_is_delivered(cluster):
+    def send(subject, bearer):
+        return cluster.call("POST", "/handle", MAIL | {"mail": MAIL["mail"] | {"subject": subject}}, bearer=bearer)[0]
+
+    refused = MAIL["mail"] | {"subject": "refused"}
+    assert send("refused", "") == 401
+    assert send("refused", cluster.add_key("only-logs", "log")) == 403
+    listener = cluster.first.containers("listener-service")[0]
+    address = listener.ran("getent", "hosts", "mail-service").stdout.split()[0]
+    assert listener.curl(f"http://{address}/send", "--json", json.dumps(refused), "-o", "/dev/null", "-w", "%{http_code}") == "401"
+    assert send("with a key", cluster.key) == 202
+    eventually(lambda: "with a key" in cluster.mails(), "the mail is delivered")
+    assert "refused" not in cluster.mails()
+
+
+def test_a_redeploy_changes_production_only_on_request(cluster):
+    with cluster.load() as load:
+        for choice, state, status in (("no", "off", 202), ("yes", "on", 401)):
+            for settings in ([f"PRODUCTION={choice}"], []):
+                assert f"production is {state}" in cluster.make("swarm-deploy", "TAG=one", *settings)
+                assert {cluster.call("POST", "/handle", LOG, bearer="")[0] for _ in range(4)} == {status}
+    nothing_lost(load)
+
+
 def test_the_broker_reaches_the_mail_service_by_the_queue_alone(cluster):
     status, said = cluster.call("POST", "/handle", MAIL | {"via": "http"})
     assert (status, said["error"]) == (403, True)

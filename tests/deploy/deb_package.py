@@ -38,6 +38,19 @@ class Package:
         subprocess.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, folder / "newer.deb"], check=True, stdout=subprocess.DEVNULL)
         return folder / "newer.deb"
 
+    def released(self, folder):
+        """An earlier version: this program with the settings, units and maintainer scripts of eb534be1."""
+        tree, old = folder / "released", folder / "debian"
+        subprocess.run(["dpkg-deb", "-R", self.file, tree], check=True)
+        subprocess.run(["tar", "-xf", ROOT / "tests/deploy/data/eb534be1.tar.xz", "-C", folder, "debian"], check=True)
+        for patterns, mode, target in ((("*.toml", "*.env"), "600", "etc/flexiconnect"), (("*.service",), "644", "usr/lib/systemd/system"),
+                                       (("conffiles",), "644", "DEBIAN"), (("post*", "prerm"), "755", "DEBIAN")):
+            subprocess.run(["install", "-m", mode, *(file for pattern in patterns for file in old.glob(pattern)), tree / target], check=True)
+        control = tree / "DEBIAN/control"
+        control.write_text(control.read_text().replace("Version: ", "Version: 0~"))
+        subprocess.run(["dpkg-deb", "-Znone", "-b", tree, folder / "released.deb"], check=True, stdout=subprocess.DEVNULL)
+        return folder / "released.deb"
+
 
 @pytest.fixture(scope="module")
 def package(tmp_path_factory):

@@ -46,7 +46,8 @@ def rendered(folder, name="example"):
     """An overlay, as kustomize renders it with secrets made for it; without kubectl, the base's files as they are."""
     shutil.copytree(FOLDER, folder / "kubernetes", ignore=shutil.ignore_patterns("secrets"))
     overlays = folder / "kubernetes/overlays"
-    for overlay, secrets in (("example", SECRETS), ("shared-journal", ("journal_url",))):
+    shutil.copytree(FOLDER / "template", overlays / "mine")
+    for overlay, secrets in (("mine", SECRETS), ("example", SECRETS), ("shared-journal", ("journal_url",))):
         (overlays / overlay / "secrets").mkdir()
         for secret in secrets:
             (overlays / overlay / "secrets" / secret).write_text("x" * 32)

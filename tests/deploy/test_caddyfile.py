@@ -18,6 +18,7 @@ def test_it_is_valid(make_caddy, settings):  # noqa: F811
 
 def test_a_mistake_is_found(make_caddy):  # noqa: F811
     assert make_caddy({"RETRY_FOR": "soon"}).run("validate").returncode != 0
+    assert make_caddy({"MAX_BODY_BYTES": "25MiB"}).run("validate").returncode != 0
 
 
 def test_the_contracts_host_names_are_the_defaults(make_caddy):  # noqa: F811

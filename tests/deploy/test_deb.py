@@ -18,7 +18,7 @@ def output(*words):
 
 def test_it_holds_what_a_service_needs(package):
     wanted = {"/usr/bin/flexiconnect", UNITS + "flexiconnect.service", UNITS + "flexiconnect@.service", UNITS + "flexiconnect.socket", UNITS + "flexiconnect@broker.socket",
-              "/usr/lib/sysusers.d/flexiconnect.conf", "/usr/lib/sysctl.d/00-flexiconnect.conf", "/etc/flexiconnect/flexiconnect.toml", "/usr/share/man/man1/flexiconnect.1.gz",
+              "/usr/lib/sysusers.d/flexiconnect.conf", "/usr/lib/sysctl.d/00-flexiconnect.conf", "/usr/share/flexiconnect/initial/flexiconnect.toml", "/usr/share/man/man1/flexiconnect.1.gz",
               "/usr/share/bash-completion/completions/flexiconnect", "/usr/share/doc/flexiconnect/copyright", "/usr/share/doc/flexiconnect/packages.md"}
     assert wanted <= package.files()
     assert "compile" not in "".join(sorted(package.files())), "no build files"
@@ -91,7 +91,7 @@ def test_the_completion_knows_the_commands(package):
 
 def test_the_packaged_settings_are_valid(package):
     for name in ("flexiconnect.toml", "services.toml"):
-        assert output(BINARY, "--config", package.path(f"/etc/flexiconnect/{name}"), "print-config")
+        assert output(BINARY, "--config", package.path(f"/usr/share/flexiconnect/initial/{name}"), "print-config")
     shown = [name for name in package.files() if name.endswith(".env")]
     known = output(BINARY, "print-config")
     for name in shown:

@@ -161,7 +161,7 @@ def test_the_brokers_own_limit_of_bodies_answers(backend):  # noqa: F811
 
 def test_past_the_proxys_limit_it_ends_there(backend):  # noqa: F811
     answer = backend.post("/handle", content=b"x" * 3_000_000, headers={"Content-Type": "application/json"})
-    assert answer.status_code == 413 and answer.json() == {"error": True, "message": "the body must be smaller than 2 MB"}
+    assert answer.status_code == 413 and answer.json() == {"error": True, "message": "the body must be at most 2000000 bytes (the proxy's MAX_BODY_BYTES)"}
     assert answer.headers["x-flexi-error"] == "invalid_argument" and "retry-after" not in answer.headers
 
 

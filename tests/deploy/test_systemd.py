@@ -11,15 +11,17 @@ import pytest
 from deb_package import package  # noqa: F401  a fixture
 
 TOKEN = "/etc/flexiconnect/admin-token"
+SETTINGS = ("/etc/flexiconnect/flexiconnect.toml", "/etc/flexiconnect/services.toml")
 ASK = ("flexiconnect", "status", "--token-file", TOKEN)
 
 # One new connection every 5 ms, whether the last was answered or not, until told to stop: what a restart would refuse shows.
 LOAD = r"""
 import concurrent.futures, http.client, json, sys, time
+headers = {"Content-Type": "application/json", "Authorization": "Bearer " + open("/etc/flexiconnect/admin-token").read().strip()}
 def ask(number):
     try:
         connection = http.client.HTTPConnection("127.0.0.1", 8080, timeout=30)
-        connection.request("POST", "/handle", json.dumps({"action": "log", "log": {"name": "load", "data": str(number)}}), {"Content-Type": "application/json"})
+        connection.request("POST", "/handle", json.dumps({"action": "log", "log": {"name": "load", "data": str(number)}}), headers)
         return connection.getresponse().status
     except OSError as error:
         return repr(error)
@@ -52,7 +54,14 @@ def installed(machine):
 
 
 def log(machine, data, *more):
-    return machine.run("flexiconnect", "send", "log", "name=test", f"data={data}", "--ack", "stored", *more)
+    return machine.run("flexiconnect", "send", "log", "name=test", f"data={data}", "--ack", "stored", "--token-file", TOKEN, *more)
+
+
+def status_of_log(machine, *more, port=8080):
+    """Of a log entry for the broker, or for the logger at its own port; anonymous unless `more` has a header."""
+    entry = {"name": "access", "data": "entry"}
+    path, body = ("handle", {"action": "log", "ack": "stored", "log": entry}) if port == 8080 else ("log", entry)
+    return int(machine.run("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--json", json.dumps(body), *more, f"http://127.0.0.1:{port}/{path}").stdout)
 
 
 def entries(machine):
@@ -75,6 +84,13 @@ def test_installing_starts_it_ready_and_at_each_boot(installed):
     log(installed, "first")
     assert entries(installed) == ["first"]
     assert '"event":"ready"' in installed.journal("-u", "flexiconnect")
+
+
+def test_a_new_installation_requires_a_key(installed):
+    assert status_of_log(installed) == 401
+    key = installed.run("flexiconnect", "keys", "add", "shop", "--actions", "mail,log", "--url", "http://127.0.0.1:8080", "--token-file", TOKEN).stdout.strip()
+    assert status_of_log(installed, "-H", f"Authorization: Bearer {key}") == 202
+    assert installed.run("stat", "-c", "%a %U", *SETTINGS).stdout == "600 root\n" * 2
 
 
 def test_the_units_are_valid(installed):
@@ -169,6 +185,7 @@ def test_an_upgrade_keeps_data_settings_and_secrets_and_runs_the_new_version(ins
     assert installed.run("cat", TOKEN).stdout == token
     assert installed.run("cat", "/etc/flexiconnect/flexiconnect.env").stdout == "FLEXI_LOG_LEVEL=debug\n"
     assert entries(installed) == before != []
+    assert status_of_log(installed) == 401
     installed.run("systemctl", "disable", "--now", "flexiconnect")
     installed.run("dpkg", "-i", "/root/newer.deb")
     assert installed.run("systemctl", "is-active", "flexiconnect", check=False).stdout == "inactive\n", "what was disabled stays so"
@@ -185,6 +202,7 @@ def test_services_run_each_as_a_user_of_its_own(installed):
     logged = log(installed, "through the broker", "--via", "grpc")
     assert "way grpc" in logged.stdout
     assert entries(installed) == ["through the broker"]
+    assert status_of_log(installed) == status_of_log(installed, port=8083) == 401
     front_end = users_of(installed, "front-end")
     assert installed.run("setpriv", f"--reuid={front_end}", "--clear-groups", "cat", f"/proc/{pids[1]}/environ", check=False).returncode != 0
     assert "hidden" not in installed.journal()
@@ -210,3 +228,23 @@ def test_removing_keeps_settings_and_data_and_purging_keeps_the_data(installed):
     assert left == ""
     installed.run("dpkg", "-i", "/root/flexiconnect.deb")
     assert "first" in entries(installed), "what was stored is there again"
+
+
+@pytest.mark.parametrize("removed_first", [False, True])
+def test_an_upgrade_with_unedited_settings_does_not_turn_production_on(installed, package, tmp_path, removed_first):
+    installed.run("dpkg", "-P", "flexiconnect")
+    installed.run("test", "!", "-e", "/etc/flexiconnect")
+    installed.put("/root/released.deb", package.released(tmp_path))
+    installed.run("dpkg", "-i", "/root/released.deb")
+    before = installed.run("cat", *SETTINGS).stdout
+    if removed_first:
+        installed.run("dpkg", "-r", "flexiconnect")
+    for _ in range(2):  # dpkg marks the former conffiles obsolete in the first upgrade, and must keep them in the next
+        installed.run("dpkg", "-i", "/root/flexiconnect.deb")
+    assert installed.run("cat", *SETTINGS).stdout == before
+    installed.run("systemctl", "start", "flexiconnect")
+    assert status_of_log(installed) == 202
+    installed.run("systemctl", "stop", "flexiconnect")
+    installed.put("/etc/flexiconnect/logger.env", "FLEXI_STORAGE=embedded\n")
+    installed.run("systemctl", "start", "flexiconnect@logger", "flexiconnect@broker")
+    assert status_of_log(installed) == status_of_log(installed, port=8083) == 202

@@ -87,7 +87,7 @@ class Reader:
 
     def start(self):
         self.server = Instance(self.folder, data_dir=self.folder / "flexiconnect-data", settings=self.variables).start()
-        self.variables["FLEXI_URL"] = self.server.url
+        self.variables["FLEXI_HTTP_LISTEN"] = f"127.0.0.1:{self.server.port}"  # with FLEXI_URL, commands would not read admin_token_file
 
     def follow(self, text):
         output = ""
@@ -171,7 +171,9 @@ def test_errors_from_log_files(reader, receiver):
     eventually(lambda: receiver.requests, "the error is posted")
     assert [json.loads(request["body"]) for request in receiver.requests] == [{"text": "Error: payment declined"}]
     with reader.server.client() as client:
-        assert client.get("/dlq").json()["data"] == []
+        assert client.get("/dlq").status_code == 401
+        token = (reader.folder / "admin.token").read_text().strip()
+        assert client.get("/dlq", headers={"Authorization": f"Bearer {token}"}).json()["data"] == []
 
 
 def test_csv_to_a_table(reader, postgresql, pg_database):

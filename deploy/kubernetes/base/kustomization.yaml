@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The six services. Not alone: an overlay brings the Secret flexiconnect (overlays/example shows how), names and images; docs/deployment/kubernetes.md.
+# The six services. Not alone: an overlay brings the Secret flexiconnect (../template shows how), names and images; docs/deployment/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Copy this folder and make it yours. The files under secrets/ are made by you and never committed.
+# Kept for installations that refer to it; it admits anonymous callers. For a new installation, copy ../../template.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: flexiconnect

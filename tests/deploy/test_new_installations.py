@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: Apache-2.0
+"""New installations use production, and existing ones keep what they have. test_systemd.py covers the Debian package."""
+
+import os
+import shutil
+
+import pytest
+import yaml
+from kubernetes import ROOT, cannot, cannot_render, complaints, rendered, resources
+from test_shared_journal_files import output, run
+
+SERVICES = {"broker-service", "authentication-service", "logger-service", "mail-service", "listener-service"}
+# A swarm whose objects are files in $SWARM. The broker's file has its environment.
+DOCKER = """#!/bin/sh
+cd "$SWARM"
+case "$1 $2" in
+  "$FAILING") exit 1 ;;
+  *" ls") ls "$1" ;;
+  *" create") touch "$1/$3" ;;
+  "config rm") rm "config/$3" ;;
+  "secret inspect") test -e "secret/$3" ;;
+  "service inspect") cat "service/$5" ;;
+  "stack deploy")
+    [ -z "$ROLLS_BACK" ] || exit 0
+    for stack; do :; done
+    case "$*" in *" --compose-file deploy/production/swarm.yml "*) echo FLEXI_PRODUCTION=true ;; esac > "service/${stack}_broker-service" ;;
+esac
+"""
+
+
+class Swarm:
+    def __init__(self, folder):
+        self.folder, self.broker = folder, folder / "service/flexiconnect_broker-service"
+        for kind in ("config", "secret", "service"):
+            (folder / kind).mkdir()
+        (folder / "docker").write_text(DOCKER)
+        (folder / "docker").chmod(0o755)
+        self.variables = {"PATH": f"{folder}:{os.environ['PATH']}", "SWARM": str(folder), "SECRETS": str(folder / "files")}
+
+    def deploy_as_released(self):
+        output("deploy/swarm-secrets", "flexiconnect", self.folder / "files", **self.variables)
+        self.broker.touch()
+
+    def make(self, *words):
+        return run("make", *words, **self.variables)
+
+    def deploy(self, *settings):
+        printed = output("make", "swarm-deploy", *settings, **self.variables)
+        assert f"production is {self.state()}" in printed
+        return self.state()
+
+    def state(self):
+        return "on" if self.broker.read_text() else "off"
+
+
+@pytest.fixture
+def swarm(tmp_path):
+    return Swarm(tmp_path)
+
+
+def test_a_new_stack_uses_production_and_keeps_it(swarm):
+    assert [swarm.deploy(), swarm.deploy(), swarm.deploy(f"SECRETS={swarm.folder}/other-checkout")] == ["on"] * 3
+    swarm.broker.unlink()  # make swarm-rm
+    assert swarm.deploy() == "on"
+
+
+@pytest.mark.parametrize("first", [["swarm-secrets"], ["swarm-deploy", "FAILING=stack deploy"], ["swarm-deploy", "STACK=my_flexiconnect", "PRODUCTION=no"]])
+def test_a_stack_is_still_new_after(swarm, first):
+    swarm.make(*first)
+    assert list((swarm.folder / "secret").iterdir())
+    assert swarm.deploy() == "on"
+
+
+def test_an_existing_stack_does_not_get_production(swarm):
+    swarm.deploy_as_released()
+    assert swarm.deploy() == "off"
+    swarm.broker.unlink()
+    assert swarm.deploy() == "off"
+
+
+def test_a_choice_is_remembered(swarm):
+    for choice, state in (("no", "off"), ("yes", "on"), ("no", "off")):
+        assert [swarm.deploy(f"PRODUCTION={choice}"), swarm.deploy()] == [state] * 2
+
+
+def test_production_that_was_set_on_the_service_is_kept(swarm):
+    swarm.deploy_as_released()
+    swarm.broker.write_text("FLEXI_PROFILE=container\nFLEXI_PRODUCTION=True\n")
+    assert swarm.deploy() == "on"
+
+
+@pytest.mark.parametrize("fault", ["PRODUCTION=true", "FAILING=config ls", "FAILING=secret ls", "FAILING=service ls", "FAILING=service inspect"])
+@pytest.mark.parametrize("choice", ["yes", "no"])
+def test_an_error_changes_nothing(swarm, choice, fault):
+    before = swarm.deploy(f"PRODUCTION={choice}")
+    assert swarm.make("swarm-deploy", fault).returncode != 0
+    assert swarm.state() == swarm.deploy() == before
+
+
+def test_a_switch_that_is_rolled_back_fails(swarm):
+    swarm.deploy_as_released()
+    done = swarm.make("swarm-deploy", "PRODUCTION=yes", "ROLLS_BACK=1")
+    assert done.returncode != 0
+    assert "production is NOT on" in done.stderr
+
+
+def environments(*files, **variables):
+    config = yaml.safe_load(output("docker-compose", *(f"--file={file}" for file in files), "config", **variables))
+    return {name: service.get("environment", {}) for name, service in config["services"].items()}
+
+
+def in_production(services):
+    found = {name for name, variables in services.items() if variables.get("FLEXI_PRODUCTION") is not None}
+    for name in found:
+        assert services[name]["FLEXI_PRODUCTION"] == "true"
+        assert services[name]["FLEXI_ADMIN_TOKEN_FILE"]
+    assert services["broker-service"].get("FLEXI_EXAMPLE_USER") != "yes"
+    return found
+
+
+def test_only_the_swarm_overlay_sets_production():
+    output("yamllint", "--strict", "-c", "deploy/.yamllint", "deploy/production")
+    assert in_production(environments("deploy/swarm.yml")) == set()
+    assert in_production(environments("deploy/swarm.yml", "deploy/production/swarm.yml", "deploy/shared-journal/swarm.yml")) == SERVICES
+
+
+def test_compose_takes_production_from_its_env_file(tmp_path):
+    file = shutil.copy(ROOT / "deploy/compose.yaml", tmp_path)
+    assert in_production(environments(file)) == set()
+    (tmp_path / ".env").write_text("FLEXI_PRODUCTION=true\n")
+    assert in_production(environments(file)) == SERVICES
+    assert "deploy/.env" in run("make", "-n", "up", "COMPOSE=docker-compose", "PRODUCTION=yes").stderr
+
+
+@pytest.mark.parametrize("file", ["deploy/compose.yaml", "deploy/swarm.yml"])
+def test_the_proxy_gets_its_body_limit(file):
+    assert environments(file, MAX_BODY_BYTES="26214400")["caddy"]["MAX_BODY_BYTES"] == "26214400"
+
+
+@pytest.fixture
+def template(tmp_path):
+    """The rendered copy of the template, tmp_path/kubernetes/overlays/mine."""
+    if why := cannot_render() + cannot():
+        pytest.skip(why[0])
+    return rendered(tmp_path, "mine")
+
+
+def test_a_copy_of_the_kubernetes_template_uses_production(template):
+    assert complaints(template) == []
+    objects, services = resources(template), {}
+    for (kind, name), workload in objects.items():
+        if kind in ("Deployment", "StatefulSet"):
+            [container] = workload["spec"]["template"]["spec"]["containers"]
+            shared = objects["ConfigMap", container["envFrom"][0]["configMapRef"]["name"]]["data"]
+            services[name] = shared | {variable["name"]: variable.get("value") for variable in container["env"]}
+    assert in_production(services) >= SERVICES
+
+
+@pytest.mark.usefixtures("template")
+def test_the_kubernetes_template_sets_the_body_limit(tmp_path):
+    file = tmp_path / "kubernetes/overlays/mine/kustomization.yaml"
+    file.write_text(file.read_text().replace(": 2m", ": 25m"))
+    ingress = resources(output("kubectl", "kustomize", file.parent))["Ingress", "flexiconnect"]
+    assert ingress["metadata"]["annotations"]["nginx.ingress.kubernetes.io/proxy-body-size"] == "25m"
+
+
+@pytest.mark.usefixtures("template")
+@pytest.mark.parametrize("name", ["example", "shared-journal"])
+def test_existing_kubernetes_overlays_do_not_get_production(name, tmp_path):
+    overlay = tmp_path / "kubernetes/overlays" / name
+    assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)
+    output("tar", "-xf", "tests/deploy/data/eb534be1.tar.xz", "-C", tmp_path, "kubernetes")
+    assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)
