@@ -39,7 +39,8 @@ def test_any_process_removes_duplicates_and_answers_for_all(cluster, tmp_path):
 def test_a_caller_gets_the_same_answer_from_a_process_that_does_not_deliver(cluster, make_webhook):
     webhook = make_webhook()
     cluster.start(action(to=named(hook=webhook.url)), count=2)
-    for response in ((200, b'{"message":"booked","data":{"ticket":7}}', {"Content-Type": "application/json"}), REJECTED, UNAVAILABLE):
+    with_extra = (200, b'{"error":false,"order_id":4711}', {})
+    for response in (with_extra, (200, b'{"message":"booked","data":{"ticket":7}}', {"Content-Type": "application/json"}), REJECTED, UNAVAILABLE):
         webhook.always = response
         near, far = (node.post({"n": 1}, ack="stored") for node in owner_and_other(cluster, "orders@hook"))
         assert (far.status_code, far.json()) == (near.status_code, near.json())

@@ -63,10 +63,11 @@ def start(make_instance, service, nats_url, request, tmp_path):
         settings = {name: value for name, value in (SETTINGS | {"FLEXI_ACTIONS_DO_URL": service.url, "FLEXI_AMQP_URL": amqp_url} | more).items() if value}
         if layout == "separate":
             (tmp_path / "key").write_text("k" * 32)
-            settings["FLEXI_PEERS_LOGGER"] = make_instance(role="logger").start().url
-            accounts = make_instance(role="authentication", settings={"FLEXI_AUTHENTICATION_TOKEN_KEY_FILE": tmp_path / "key"})
-            settings["FLEXI_PEERS_AUTHENTICATION"] = accounts.start().url
-            settings["FLEXI_PEERS_MAIL"] = make_instance(role="mail").start().url
+            for role, own in {
+                "logger": {"FLEXI_STORAGE": "embedded"},
+                "authentication": {"FLEXI_STORAGE": "embedded", "FLEXI_AUTHENTICATION_TOKEN_KEY_FILE": tmp_path / "key"},
+            }.items():
+                settings[f"FLEXI_PEERS_{role.upper()}"] = make_instance(role=role, settings=own).start().url
             ready(make_instance(role="listener", settings=settings).start())
         settings = settings | {"FLEXI_WS_LISTEN": "127.0.0.1:0", "FLEXI_NATS_LISTEN": f"{nats_url}/flexi"}
         instance = ready(make_instance(settings=settings, **({"role": "broker"} if layout == "separate" else {})).start())
@@ -265,6 +266,10 @@ def test_the_service_is_told_who_called(start, service, layout):
             assert call(via, token=ada.token).ok and call(via).ok
             assert callers(service)[-2:] == [ada.caller, (None, None)], (call, via)
     assert ada.token not in str(service.requests)
+    key = envelope(client.post("/keys", json={"name": "shop", "actions": ["do"]}), 200)["data"]["key"]
+    for call in ingresses:
+        assert call("amqp", call.__name__, key).id == f"~key:shop~{call.__name__}"
+        assert callers(service)[-1] == ("key:shop", None)
 
     service.requests.clear()
     service.script.extend([(503, b"", {}), REJECTED])
