@@ -191,7 +191,7 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   AllTransports transports(settings, process, {});
   FlowSpecs::Ports ports{.reader = "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart),
                          .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
-                         .warn = [&observer](auto&, auto& warning) { observer.notice("warning: --" + warning); },
+                         .warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 

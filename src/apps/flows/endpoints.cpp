@@ -19,6 +19,7 @@
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/syslog/syslog.hpp"
+#include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
@@ -147,6 +148,7 @@ Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, c
                                                        const drivers::wire::Process& process, OwnServices* services, pipeline::DestinationClientOptions options) {
   FLEXI_TRY(auto destination, check_destination(url, services));
   if (!destination) return connect(url);
+  drivers::forward_warnings(destination.get(), [&log = process.log, action](const std::string& warning) { log.warning(warning, {{"action", action}}); });
   return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);
 }
 

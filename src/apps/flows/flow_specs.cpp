@@ -5,6 +5,7 @@
 
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/webhook_client.hpp"
+#include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/references.hpp"
 
@@ -114,6 +115,7 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
     spec.requests = targets_.for_handler([find = ports_.service_of, label] { return find(label); });
   } else {
     FLEXI_TRY(spec.ordered, check_destination(url, ports_.services));
+    drivers::forward_warnings(spec.ordered.get(), std::bind_front(ports_.warn, label.substr(0, label.find('@'))));
     if (!spec.ordered) {
       FLEXI_TRY(auto client, ports_.connect(url, options));
       spec.requests = targets_.for_client(std::move(client));
@@ -140,7 +142,11 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   }
   FLEXI_TRY(open(spec, entry, options, writes_through() || (ports_.queue && inherited.has_own_consumer())));
   if (spec.ordered && !entry.url.empty()) {
-    spec.reopen = [url = entry.url, services = ports_.services] { return check_destination(url, services); };
+    spec.reopen = [url = entry.url, services = ports_.services, warn = std::bind_front(ports_.warn, action)] {
+      auto destination = check_destination(url, services);
+      if (destination) drivers::forward_warnings(destination.value().get(), warn);
+      return destination;
+    };
     FLEXI_TRY(place(spec.identity, entry.url));
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);

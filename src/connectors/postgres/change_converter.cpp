@@ -24,6 +24,36 @@ core::Error missing_column(const Mirror& mirror, std::string_view name) {
                          mirror.address.table + " ADD COLUMN " + pg::quoted_name(name) + " TYPE");
 }
 
+/// A column that the change lacks may be the field's former name. Adding a new one would leave it NULL in the existing rows.
+core::Error unmatched_field(const Mirror& mirror, const ChangeEvent& event, std::string_view name) {
+  auto error = missing_column(mirror, name);
+  if (event.is_document) return error;
+  std::set<const Column*> matched;
+  const bool removes = event.kind == ChangeEvent::Kind::remove;
+  for (const auto& field : removes ? event.key : event.after) matched.insert(mirror.definition.find_similar(field.name));
+  if (!removes)
+    for (const auto& unchanged : event.unchanged) matched.insert(mirror.definition.find_similar(unchanged));
+  std::vector<std::string> candidates;
+  for (const auto& [other, column] : mirror.definition.columns)
+    if (!matched.contains(&column) && (!column.is_generated || column.is_identity)) candidates.push_back(pg::quoted_name(other));
+  error.message += ", with the default that it has on the source";
+  if (!candidates.empty())
+    error.message += ". If the column was renamed, do not add it, but run: ALTER TABLE " + mirror.address.table + " RENAME COLUMN " +
+                     (candidates.size() == 1 ? candidates.front() : "OTHER_NAME") + " TO " + pg::quoted_name(name);
+  return error;
+}
+
+core::Error narrow_column(const Mirror& mirror, const Column& column, const ValueLimit& limit, const std::string& value) {
+  const auto name = pg::quoted_name(column.name), subject = "the column " + name + " of " + mirror.address.table;
+  if (limit.kind == ValueLimit::Kind::label)
+    return core::not_found(subject + " has no enum value " + quoted_literal(value) +
+                           ". Changes wait until you repeat the source's RENAME VALUE, or run: ALTER TYPE " + limit.enum_type + " ADD VALUE " +
+                           quoted_literal(value));
+  return core::not_found(subject + " is " + column.declared_type + ", which would round " + value +
+                         ". Changes wait until you add ?round=yes, or give it the source's type: ALTER TABLE " + mirror.address.table + " ALTER " + name +
+                         " TYPE …");
+}
+
 /// For dates outside 1970 to 9999, which Extended JSON writes as milliseconds.
 std::string timestamp_of_milliseconds(std::string_view digits) {
   std::int64_t count = 0;
@@ -45,10 +75,10 @@ Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mi
   auto& [target, row, reset] = change_;
   target.key.clear(), row.columns.clear(), row.cells.clear(), reset.clear(), texts_.clear();
   FLEXI_TRY(add_key(event, mirror));
-  if (event.kind == ChangeEvent::Kind::remove) return core::ok();
+  if (event.kind == ChangeEvent::Kind::remove) return event.is_document ? core::ok() : check_limits(row, mirror);
   FLEXI_TRY(add_fields(event, mirror));
   FLEXI_TRY(add_document(event, mirror));
-  if (!event.is_document) return core::ok();
+  if (!event.is_document) return check_limits(row, mirror);
   for (const auto& [name, column] : mirror.definition.columns)
     if (!column.is_generated && !column.is_identity && std::ranges::count(row.columns, &column) == 0) reset.push_back(&column);
   return core::ok();
@@ -58,9 +88,20 @@ Result<void> ChangeConverter::add_key(const ChangeEvent& event, const Mirror& mi
   for (const auto& field : event.key) {
     const auto* column = mirror.definition.find_similar(field.name);
     if (!column && field.name == "_id" && mirror.primary_key.size() == 1) column = mirror.definition.find(mirror.primary_key.front());
-    if (!column) return missing_column(mirror, field.name);
+    if (!column) return unmatched_field(mirror, event, field.name);
     change_.target.key.push_back(column);
     FLEXI_TRY(add_cell(*column, cell_of(field, *column)));
+  }
+  return core::ok();
+}
+
+Result<void> ChangeConverter::check_limits(const Row& row, const Mirror& mirror) const {
+  for (std::size_t i = 0; i < row.columns.size(); ++i) {
+    const auto& column = *row.columns[i];
+    const auto& cell = row.cells[i];
+    const auto limit = mirror.limits.find(column.name);
+    if (!cell || limit == mirror.limits.end() || (may_round_ && limit->second.kind != ValueLimit::Kind::label)) continue;
+    if (const auto value = limit->second.find_misfit(*cell, column)) return narrow_column(mirror, column, limit->second, *value);
   }
   return core::ok();
 }
@@ -69,7 +110,7 @@ Result<void> ChangeConverter::add_fields(const ChangeEvent& event, const Mirror&
   for (const auto& field : event.after) {
     if (std::ranges::count(event.key, field.name, &JsonMember::name) > 0) continue;
     const auto* column = mirror.definition.find_similar(field.name);
-    if (!column && document_column_.empty()) return missing_column(mirror, field.name);
+    if (!column && document_column_.empty()) return unmatched_field(mirror, event, field.name);
     if (!column || column->name == document_column_ || (column->is_generated && !column->is_identity)) continue;
     const bool is_json_null = std::ranges::count(event.json_nulls, field.name) > 0 && is_json_column(*column);
     FLEXI_TRY(add_cell(*column, is_json_null ? Cell("null") : cell_of(field, *column)));

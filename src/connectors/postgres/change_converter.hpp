@@ -3,17 +3,11 @@
 
 #include <deque>
 
+#include "connectors/postgres/mirror.hpp"
 #include "connectors/postgres/row_converter.hpp"
 #include "drivers/changes/change_event.hpp"
 
 namespace flexi::connectors::postgres {
-
-/// A table that changes are applied to. Its definition has no connection.
-struct Mirror {
-  TableAddress address;
-  Table definition{};
-  std::vector<std::string> primary_key{};
-};
 
 /// A change in the terms of its mirror.
 struct RowChange {
@@ -25,10 +19,9 @@ struct RowChange {
 /// Lifetime/threads: one thread
 class ChangeConverter {
  public:
-  /// @param document_column WriteOptions::document
-  explicit ChangeConverter(std::string document_column) : document_column_(std::move(document_column)) {}
+  explicit ChangeConverter(const WriteOptions& options) : document_column_(options.document), may_round_(options.round) {}
 
-  /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column; invalid_argument for a wrong value
+  /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too narrow; invalid_argument for a wrong value
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   /// Valid until the next call, and while the event is.
   const RowChange& change() const { return change_; }
@@ -39,6 +32,7 @@ class ChangeConverter {
   core::Result<void> add_key(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_fields(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  core::Result<void> check_limits(const Row& row, const Mirror& mirror) const;
   core::Result<void> add_cell(const Column& column, Cell cell);
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
   /// The text within {"$oid": …} and the like. None for other objects.
@@ -46,6 +40,7 @@ class ChangeConverter {
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
 
   const std::string document_column_;
+  const bool may_round_;
   runtime::JsonMembers outer_parser_, inner_parser_;
   std::deque<std::string> texts_;
   RowChange change_;

@@ -26,6 +26,9 @@ class CursorRow {
   static core::Result<CursorRow> load(Table& table, std::string_view writer);
 
   const std::string& writer() const { return writer_; }
+  const std::string& table() const { return table_; }
+  /// As of load().
+  bool has_advanced() const { return last_offset_ >= 0; }
   /// A data folder that was rolled back reuses offsets, but for records that were accepted later.
   bool covers(const core::Outgoing& outgoing) const;
   /// Within the transaction of these records.

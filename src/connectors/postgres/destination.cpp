@@ -158,6 +158,7 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (options.apply == "changes") return make_change_destination(to, options);
   if (!options.document.empty()) return to.wrong("option document requires apply=changes");
+  if (options.triggers != "auto" || options.round) return to.wrong("the options triggers and round require apply=changes");
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options)));

@@ -60,7 +60,8 @@ Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
     if (!converted) return sqlstate_ = kDataException, converted.error();
     const bool in_transaction = records.size() > 1 || cursor || fence_, copies = !expects_duplicates_;
     if (in_transaction) {
-      FLEXI_TRY(execute("BEGIN"));
+      auto begun = table_.connection->run(std::string("BEGIN; SELECT ") + kDurableCommit, kStatementTimeout);
+      if (!begun) return explain(std::move(begun).error());
     }
     auto inserted = insert_runs(records, cursor);
     if (in_transaction && !table_.connection->is_broken()) {

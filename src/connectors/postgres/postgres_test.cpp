@@ -71,6 +71,12 @@ TEST(Progress, IsTakenUp) {
 }  // namespace
 }  // namespace flexi::connectors::postgres
 
+TEST(ChangePosition, KeepsItsSecondStoredFormat) {
+  const std::string stored = R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":0,"ordinal":0,"tables":["0 t"],"snapshot_lsns":["9 t"],)"
+                             R"("keys":["18446744073709551615 t"],"publication":"p","last_commit":2,"last_commit_micros":7,"has_diverged":true})";
+  EXPECT_EQ(flexi::connectors::postgres::ChangePosition::parse(stored).value().str(), stored);
+}
+
 TEST(ChangePosition, KeepsItsStoredFormat) {
   const std::string stored = R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":4,"ordinal":5,"tables":["7 \"public\".\"a b\""],)"
                              R"("partial_snapshot":"8 \"id\"","last_key":["9"]})";

@@ -55,6 +55,9 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("envelope", envelope, "With no, the payload column gets the message's own value, without its key and headers");
   v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes", {.one_of = "rows, changes"});
   v.field("document", document, "With apply=changes, the JSON column that receives the whole row or document; other fields then need no column");
+  v.field("triggers", triggers, "With apply=changes, which of the mirror's triggers, rules and foreign keys take effect; auto is none for a new mirror",
+          {.one_of = "auto, none, replica, all"});
+  v.field("round", round, "With apply=changes, a column may round a value that has more digits; otherwise changes wait until it is widened");
   cells.describe(v);
   tls.describe(v);
 }

@@ -17,8 +17,8 @@ namespace flexi::connectors::postgres {
 struct WriteOptions {
   static constexpr std::string_view kDefaultId = "message_id", kNoId = "none";
   std::string id{kDefaultId}, payload = "payload", upsert{};
-  std::string apply = "rows", document{};
-  bool envelope = true;
+  std::string apply = "rows", document{}, triggers = "auto";
+  bool envelope = true, round = false;
   runtime::CellOptions cells{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v);

@@ -41,6 +41,22 @@ std::string has_given_id(const Target& target, Columns columns) {
   return "t." + quoted_name(target.id->name) + " = " + converted(id, *target.id);
 }
 
+/// The statement is durable even if it is a transaction of its own. @param existing a FROM clause that finds the given row; empty: all are inserted
+std::string insert_unless(const TableAddress& address, const Target& target, Columns columns, const std::string& existing) {
+  const bool overrides = std::ranges::any_of(columns, &Column::is_generated);
+  const auto values = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column); });
+  return "INSERT INTO " + address.table + " (" + names_of(columns) + (overrides ? ") OVERRIDING SYSTEM VALUE" : ")") + " SELECT " + values + " FROM " +
+         given_rows(target, columns) + " WHERE (SELECT " + kDurableCommit + ") <> ''" +
+         (existing.empty() ? "" : " AND NOT EXISTS (SELECT FROM " + existing + ")") + " ORDER BY given.ordinal";
+}
+
+/// Compares texts, because not every type has an equality operator, and 1.0 = 1.00. Common types are also compared directly, which can use an index.
+std::string equals_cell(const Column& column, const std::string& parameter, bool is_null) {
+  const auto name = quoted_name(column.name), value = converted(parameter, column) + "::" + column.declared_type;
+  const bool has_equality = column.category == 'N' || column.category == 'D' || column.is_string() || column.base_type == "uuid";
+  return (has_equality && !is_null ? name + " = " + value + " AND " : "") + "ROW(" + name + ")::text = ROW(" + value + ")::text";
+}
+
 }  // namespace
 
 std::string converted(const std::string& expression, const Column& column) {
@@ -53,11 +69,7 @@ std::string converted(const std::string& expression, const Column& column) {
 std::string copy_statement(const TableAddress& address, Columns columns) { return "COPY " + address.table + " (" + names_of(columns) + ") FROM STDIN"; }
 
 std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids, Columns reset) {
-  const bool overrides = std::ranges::any_of(columns, &Column::is_generated);
-  const auto values = list_of(columns, [](auto& column, auto&& number) { return converted("given.c" + number, column); });
-  const auto unknown_ids = target.searches_ids ? " WHERE NOT EXISTS (SELECT FROM " + address.table + " AS t WHERE " + has_given_id(target, columns) + ")" : "";
-  const auto sql = "INSERT INTO " + address.table + " (" + names_of(columns) + (overrides ? ") OVERRIDING SYSTEM VALUE" : ")") + " SELECT " + values +
-                   " FROM " + given_rows(target, columns) + unknown_ids + " ORDER BY given.ordinal";
+  const auto sql = insert_unless(address, target, columns, target.searches_ids ? address.table + " AS t WHERE " + has_given_id(target, columns) : "");
   if (target.needs_cursor()) return sql;
   if (target.key.empty()) return sql + " ON CONFLICT (" + quoted_name(target.id->name) + ") DO NOTHING";
   std::vector updated(columns.begin(), columns.end());
@@ -69,16 +81,31 @@ std::string insert_statement(const TableAddress& address, const Target& target, 
   return sql + " ON CONFLICT (" + names_of(target.key) + (updates.empty() ? ") DO NOTHING" : ") DO UPDATE SET " + updates);
 }
 
-std::string update_statement(const TableAddress& address, const Target& target, Columns columns) {
-  const auto updates = list_of(columns, [&](auto& column, auto&& number) {
-    return std::ranges::count(target.key, &column) > 0 || column.is_generated ? "" : quoted_name(column.name) + " = " + converted("given.c" + number, column);
-  });
-  const auto rows = given_rows(target, columns) + " WHERE " + has_given_key(target, columns);
-  return updates.empty() ? "SELECT FROM " + address.table + " AS t, " + rows : "UPDATE " + address.table + " AS t SET " + updates + " FROM " + rows;
+std::string insert_missing_statement(const TableAddress& address, const std::string& scope, const Target& target, Columns columns) {
+  return insert_unless(address, target, columns, scope + " AS t WHERE " + has_given_key(target, columns));
 }
 
-std::string delete_statement(const TableAddress& address, const Target& target) {
-  return "DELETE FROM " + address.table + " AS t USING " + given_rows(target, target.key) + " WHERE " + has_given_key(target, target.key);
+std::string update_statement(const std::string& scope, const Target& target, Columns columns, Columns reset) {
+  auto updates = list_of(columns, [&](auto& column, auto&& number) {
+    return std::ranges::count(target.key, &column) > 0 || column.is_generated ? "" : quoted_name(column.name) + " = " + converted("given.c" + number, column);
+  });
+  for (const auto* column : reset) updates += (updates.empty() ? "" : ", ") + quoted_name(column->name) + " = DEFAULT";
+  const auto rows = given_rows(target, columns) + " WHERE " + has_given_key(target, columns);
+  return updates.empty() ? "SELECT FROM " + scope + " AS t, " + rows : "UPDATE " + scope + " AS t SET " + updates + " FROM " + rows;
+}
+
+std::string delete_statement(const std::string& scope, const Target& target) {
+  return "DELETE FROM " + scope + " AS t USING " + given_rows(target, target.key) + " WHERE " + has_given_key(target, target.key);
+}
+
+std::string keyless_statement(const std::string& scope, Columns before, Columns after, std::span<const pg::Value> parameters) {
+  std::size_t count = 0;
+  const auto next_parameter = [&count] { return "$" + std::to_string(++count) + "::text"; };
+  std::string condition = "true";
+  for (std::size_t i = 0; i < before.size(); ++i) condition += " AND " + equals_cell(*before[i], next_parameter(), parameters[i].null);
+  const auto updates = list_of(after, [&](auto& column, auto&&) { return quoted_name(column.name) + " = " + converted(next_parameter(), column); });
+  return (after.empty() ? "DELETE FROM " + scope : "UPDATE " + scope + " SET " + updates) + " WHERE (tableoid, ctid) = (SELECT tableoid, ctid FROM " + scope +
+         " WHERE " + condition + " LIMIT 1)";
 }
 
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns) {

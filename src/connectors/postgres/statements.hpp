@@ -12,16 +12,23 @@ namespace flexi::connectors::postgres {
 
 using Columns = std::span<const Column* const>;
 
+/// An expression that makes the current transaction's commit wait for the disk. It keeps a stricter setting, and also works behind a pooler.
+inline constexpr const char* kDurableCommit = "set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'local'), true)";
+
 /// Whether the column's cells are raw bytes rather than text.
 inline bool is_raw(const Column* column, const Target& target) { return column == target.payload && column->base_type == "bytea"; }
 
 std::string copy_statement(const TableAddress& address, Columns columns);
 /// Skips known ids, or updates known keys. @param reset further columns, which an update sets to their defaults
 std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids, Columns reset = {});
+/// Inserts the rows whose keys the table lacks, without ON CONFLICT. @param scope here and below: the table's name, possibly after ONLY
+std::string insert_missing_statement(const TableAddress& address, const std::string& scope, const Target& target, Columns columns);
 /// Updates the rows with the given keys, and inserts none.
-std::string update_statement(const TableAddress& address, const Target& target, Columns columns);
+std::string update_statement(const std::string& scope, const Target& target, Columns columns, Columns reset = {});
 /// Deletes the rows with the given keys.
-std::string delete_statement(const TableAddress& address, const Target& target);
+std::string delete_statement(const std::string& scope, const Target& target);
+/// Updates one row that equals `before`, or deletes it if `after` is empty. The parameters are single cells: those of `before`, then those of `after`.
+std::string keyless_statement(const std::string& scope, Columns before, Columns after, std::span<const pg::Value> parameters);
 /// Returns a row if the table has one of the ids with other values.
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns);
 /// Converts a text expression to the column's type, without truncating it.

@@ -74,6 +74,9 @@ struct Table {
 core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address, const std::function<bool()>& interrupted = {},
                                                               const std::map<std::string, std::string>& extra = {});
 
+/// A string constant for SQL.
+std::string quoted_literal(std::string_view text);
+
 /// Prefixes the error's message with the address.
 core::Error about(const TableAddress& address, core::Error error);
 

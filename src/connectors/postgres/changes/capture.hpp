@@ -4,8 +4,13 @@
 // Reads the changes of some tables: a snapshot of each, then the slot's stream.
 //
 // Invariant: a snapshot is that of a new slot, which waits for all open transactions. The stream begins no later, so there is no gap.
+// Invariant: a table is read only if its definition and storage are the same as before the snapshot, because TRUNCATE and rewrites ignore MVCC.
+//   Otherwise a newer snapshot is taken. The stream skips a table's changes from before the snapshot in which its first row was read.
 // Recovery: an interrupted snapshot continues after its last key, in a newer snapshot. The stream then repeats changes that those rows already
 //   show, and ends in the same state. An interrupted transaction is sent again from its start, and its first records are skipped by their ordinals.
+//   A snapshot that cannot continue starts again with a truncate event.
+
+#include <algorithm>
 
 #include "connectors/postgres/changes/event_writer.hpp"
 
@@ -18,18 +23,23 @@ struct Capture {
   std::string database, publication;
   std::vector<CapturedTable> tables{};
   ChangePosition position{};
+  bool takes_snapshots = true;
 
   bool has_snapshot_of(const CapturedTable& table) const {
     const auto found = position.tables.find(table.quoted());
     return found != position.tables.end() && found->second == table.oid;
   }
+  bool has_all_snapshots() const {
+    return std::ranges::all_of(tables, [this](auto& table) { return has_snapshot_of(table); });
+  }
 };
 
-/// Of the tables that have none. It returns early if the intake is stopping.
+/// Of the tables that have none. It returns early if the intake is stopping, or a table needs a newer snapshot.
+/// @param current a second connection, which sees the catalog outside the snapshot
 /// @param exported the name of a slot's snapshot; empty: any will do @param lsn of that snapshot
-core::Result<void> read_snapshots(Capture& capture, const std::string& exported, Lsn lsn);
+core::Result<void> read_snapshots(Capture& capture, Catalog& current, const std::string& exported, Lsn lsn);
 
-/// Returns when the intake is stopping, or a table has left the publication.
+/// Returns when the intake is stopping, or the position and the tables must be checked again.
 core::Result<void> read_changes(Capture& capture, pg::BlockingConnection& replication);
 
 }  // namespace flexi::connectors::postgres

@@ -13,13 +13,31 @@ constexpr std::chrono::seconds kCatalogTimeout{30};
 
 constexpr const char* kSelectCapturedTable = R"(
 SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistence::text, pg_has_role(relowner, 'USAGE'),
-       has_any_column_privilege(c.oid, 'SELECT'), current_user::text,
-       (SELECT min(l.oid::regclass::text) FROM pg_class l
-        WHERE l.oid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)) AND l.relkind = 'r' AND l.relreplident <> 'f' AND NOT EXISTS (
-          SELECT FROM pg_index WHERE indrelid = l.oid AND indimmediate AND indisvalid
-          AND CASE l.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END)),
-       row_security_active(c.oid)
+       has_any_column_privilege(c.oid, 'SELECT'), current_user::text, row_security_active(c.oid)
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
+
+// These queries follow pg_inherits, because pg_partition_tree() would wait for locks.
+constexpr const char* kSelectUnpublishable = R"(
+WITH RECURSIVE tree(root, member) AS (
+  SELECT id::oid, id::oid FROM unnest($1::text[]) id UNION ALL
+  SELECT root, inhrelid FROM tree JOIN pg_inherits ON inhparent = member JOIN pg_class c ON c.oid = inhrelid WHERE relispartition)
+SELECT root::bigint, member::regclass::text, virtual_column
+FROM tree JOIN pg_class c ON c.oid = member,
+     LATERAL (SELECT min(attname::text) FROM pg_attribute WHERE attrelid = member AND attgenerated = 'v' AND NOT attisdropped) v(virtual_column)
+WHERE relkind = 'r' AND CASE relreplident WHEN 'f' THEN virtual_column IS NOT NULL ELSE NOT EXISTS (
+  SELECT FROM pg_index WHERE indrelid = member AND indimmediate AND indisvalid
+  AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END) END ORDER BY 2)";
+
+// The xmin of pg_inherits reveals a partition that was detached and attached again.
+constexpr const char* kSelectFingerprint = R"(
+WITH RECURSIVE tree(member, attached_by) AS (
+  SELECT $1::oid, '' UNION ALL
+  SELECT inhrelid, i.xmin::text FROM tree JOIN pg_inherits i ON inhparent = member JOIN pg_class c ON c.oid = inhrelid WHERE relispartition)
+SELECT left(encode(sha256(textsend(concat(
+  (SELECT (relnamespace::regnamespace, relname) FROM pg_class WHERE oid = $1::oid),
+  ARRAY(SELECT (member, attached_by, relfilenode) FROM tree JOIN pg_class c ON c.oid = member ORDER BY member),
+  ARRAY(SELECT (attname, atttypid, atttypmod, attcollation, attgenerated) FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 ORDER BY attnum),
+  ARRAY(SELECT (indkey, indisreplident)::text FROM pg_index WHERE indrelid = $1::oid AND (indisprimary OR indisreplident) ORDER BY 1)))), 'hex'), 16))";
 
 // The server publishes a partition's changes under its root's identity, but with the old values of the partition's own.
 constexpr const char* kSelectUnsuitablePartition = R"(
@@ -44,8 +62,8 @@ AND place <= indnkeyatts AND attrelid = c.oid AND attnum = number ORDER BY place
 
 constexpr const char* kSelectSlot = R"(
 SELECT database = current_database() AND plugin = 'pgoutput', wal_status = 'lost', active_pid, confirmed_flush_lsn::text,
-       greatest(pg_current_wal_lsn() - restart_lsn, 0)::bigint
-FROM pg_replication_slots WHERE slot_name = $1::text)";
+       greatest(pg_current_wal_lsn() - restart_lsn, 0)::bigint, to_jsonb(s) ->> 'failover' = 'false'
+FROM pg_replication_slots s WHERE slot_name = $1::text)";
 
 constexpr const char* kSelectPublishedTables = R"(
 SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate, to_regclass(format('%I.%I', coalesce(schemaname, '?'), coalesce(tablename, '?')))::oid::bigint
@@ -55,6 +73,14 @@ FROM pg_publication LEFT JOIN pg_publication_tables USING (pubname) WHERE pubnam
 constexpr const char* kSelectRestrictions = R"(
 SELECT to_jsonb(p) ->> 'rowfilter', jsonb_array_elements_text(to_jsonb(p) -> 'attnames') FROM pg_publication_tables p
 WHERE pubname = $1::text AND schemaname = $2::text AND tablename = $3::text)";
+
+std::string identity_problem(const std::string& table, std::string_view virtual_column) {
+  const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
+  if (virtual_column.empty())
+    return table + " has no replica identity" + effect + "Add a primary key that is not deferrable, or run: ALTER TABLE " + table + " REPLICA IDENTITY FULL";
+  return table + " has the virtual generated column " + pg::quoted_name(virtual_column) + " and no key as its replica identity" + effect +
+         "Make sure that it has a primary key, and run: ALTER TABLE " + table + " REPLICA IDENTITY DEFAULT";
+}
 
 Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
   FLEXI_TRY(const auto rows, catalog.ask(kSelectUnsuitablePartition, {pg::number(table.oid)}));
@@ -69,7 +95,8 @@ Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
 
 Result<void> set_output_styles(pg::BlockingConnection& connection) {
   FLEXI_TRY(connection.run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits = 3; SET bytea_output = hex;"
-                           "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0",
+                           "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
+                           "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('idle_session_timeout', 'transaction_timeout')",
                            kCatalogTimeout));
   return core::ok();
 }
@@ -79,16 +106,13 @@ core::Error with_server_words(core::Error error) {
   return error;
 }
 
-std::string quoted_literal(std::string_view text) {
-  std::string literal = "E'";
-  for (const char c : text) literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
-  return literal + '\'';
-}
-
 Result<Catalog> Catalog::open(const TableAddress& address, const std::function<bool()>& interrupted) {
   Catalog catalog;
   FLEXI_TRY(catalog.connection_, connect(address, interrupted));
   FLEXI_TRY(set_output_styles(*catalog.connection_));
+  // The planner overestimates recursive catalog queries, and would spend far longer compiling than running them.
+  FLEXI_TRY(const auto version, catalog.ask("SELECT current_setting('server_version_num')::int / 10000, set_config('jit', 'off', false)"));
+  catalog.major_version_ = static_cast<int>(version.integer(0, 0));
   return catalog;
 }
 
@@ -117,12 +141,10 @@ Result<CapturedTable> Catalog::table(const std::string& written, bool needs_iden
   if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
   if (rows.integer(0, 6) == 0)
     return core::invalid_argument("the role may not read " + name + ". To fix it: GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7)));
-  if (needs_identity && !rows.is_null(0, 8))
-    return core::invalid_argument(std::string(rows.text(0, 8)) +
-                                  " has no replica identity, so publishing it would make the application's UPDATEs and DELETEs fail. Add a primary key that is "
-                                  "not deferrable, or run: ALTER TABLE " +
-                                  std::string(rows.text(0, 8)) + " REPLICA IDENTITY FULL");
-  if (rows.integer(0, 9) != 0)
+  FLEXI_TRY(table.fingerprint, fingerprint(table.oid));
+  FLEXI_TRY(const auto problems, unpublishable({table.oid}));
+  if (needs_identity && !problems.empty()) return core::invalid_argument(problems.begin()->second);
+  if (rows.integer(0, 8) != 0)
     return core::invalid_argument("row-level security would hide rows of " + name + ". To fix it: ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS");
   FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
@@ -131,7 +153,7 @@ Result<CapturedTable> Catalog::table(const std::string& written, bool needs_iden
   FLEXI_TRY(table.key, key_of(table.oid));
   for (const auto& column : table.key)
     if (std::ranges::count(table.columns, column, &RelationColumn::name) == 0)
-      return core::invalid_argument("the key of " + name + " has the generated column \"" + column + "\", which PostgreSQL does not publish");
+      return core::invalid_argument("the key of " + name + " has the generated column \"" + column + "\", which change events leave out");
   return table;
 }
 
@@ -140,6 +162,39 @@ Result<std::vector<std::string>> Catalog::key_of(std::uint32_t table) {
   std::vector<std::string> key;
   for (int row = 0; row < rows.size(); ++row) key.emplace_back(rows.text(row, 0));
   return key;
+}
+
+Result<std::set<std::string>> Catalog::generated_columns(std::uint32_t table) {
+  FLEXI_TRY(const auto rows, ask("SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attgenerated <> ''", {pg::number(table)}));
+  std::set<std::string> names;
+  for (int row = 0; row < rows.size(); ++row) names.emplace(rows.text(row, 0));
+  return names;
+}
+
+Result<std::string> Catalog::fingerprint(std::uint32_t table) {
+  FLEXI_TRY(const auto rows, ask(kSelectFingerprint, {pg::number(table)}));
+  return std::string(rows.text(0, 0));
+}
+
+Result<bool> Catalog::have_same_names(std::span<const CapturedTable> tables) {
+  std::vector<std::string> names, oids;
+  for (const auto& table : tables) {
+    names.push_back(table.quoted());
+    oids.push_back(std::to_string(table.oid));
+  }
+  constexpr const char* kSelect = "SELECT FROM unnest($1::text[], $2::text[]) t(name, id) WHERE to_regclass(name)::oid IS DISTINCT FROM id::oid";
+  FLEXI_TRY(const auto renamed, ask(kSelect, {pg::text_array(names), pg::text_array(oids)}));
+  return renamed.size() == 0;
+}
+
+Result<std::map<std::uint32_t, std::string>> Catalog::unpublishable(const std::vector<std::uint32_t>& tables) {
+  std::vector<std::string> oids(tables.size());
+  std::ranges::transform(tables, oids.begin(), [](auto oid) { return std::to_string(oid); });
+  FLEXI_TRY(const auto rows, ask(kSelectUnpublishable, {pg::text_array(oids)}));
+  std::map<std::uint32_t, std::string> problems;
+  for (int row = 0; row < rows.size(); ++row)
+    problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)), identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2)));
+  return problems;
 }
 
 Result<ValueType> Catalog::type(std::uint32_t oid) {
@@ -160,8 +215,12 @@ Result<ValueType> Catalog::type(std::uint32_t oid) {
 Result<std::optional<SlotState>> Catalog::slot(const std::string& name) {
   FLEXI_TRY(const auto rows, ask(kSelectSlot, {pg::text(name)}));
   if (rows.size() == 0) return std::optional<SlotState>();
-  return std::optional(SlotState{rows.integer(0, 0) != 0, rows.integer(0, 1) != 0, rows.integer(0, 2), parse_lsn(rows.text(0, 3)),
-                                 static_cast<std::uint64_t>(rows.integer(0, 4))});
+  return std::optional(SlotState{.is_ours = rows.integer(0, 0) != 0,
+                                 .is_lost = rows.integer(0, 1) != 0,
+                                 .reader_pid = rows.integer(0, 2),
+                                 .confirmed = parse_lsn(rows.text(0, 3)),
+                                 .retained_bytes = static_cast<std::uint64_t>(rows.integer(0, 4)),
+                                 .lacks_failover = rows.integer(0, 5) != 0});
 }
 
 Result<void> Catalog::check_free_slots(int count) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <set>
+#include <span>
 
 #include "connectors/postgres/changes/json_values.hpp"
 #include "connectors/postgres/table.hpp"
@@ -13,9 +14,10 @@ struct CapturedTable {
   std::uint32_t oid = 0;
   std::string schema{}, name{};
   bool is_partitioned = false, is_owned = false;
-  std::vector<RelationColumn> columns{};  ///< without generated ones, which are not published
+  std::vector<RelationColumn> columns{};  ///< without generated ones
   std::vector<std::string> key{};         ///< in the order of its index; empty: it has none
   std::string row_filter{};               ///< of its publication
+  std::string fingerprint{};  ///< Catalog::fingerprint(), from before the columns and the key were read
 
   std::string quoted() const { return pg::quoted_name(schema) + "." + pg::quoted_name(name); }
   /// For FROM and publications. Tables that inherit from it are left out.
@@ -28,6 +30,7 @@ struct SlotState {
   std::int64_t reader_pid = 0;
   Lsn confirmed = 0;
   std::uint64_t retained_bytes = 0;
+  bool lacks_failover = false;  ///< the server could synchronise it to standbys, but it is not marked for that
 };
 
 /// What a change source asks its database over an ordinary connection. Errors name what is missing, and the SQL that adds it.
@@ -37,6 +40,7 @@ class Catalog {
   static core::Result<Catalog> open(const TableAddress& address, const std::function<bool()>& interrupted);
 
   pg::BlockingConnection& connection() { return *connection_; }
+  int major_version() const { return major_version_; }
   /// The server's own words are part of an error's message.
   core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values = {});
 
@@ -44,6 +48,13 @@ class Catalog {
   /// @param written "orders" or "sales.orders" @return invalid_argument if it cannot be published, or publishing it would break its UPDATEs
   core::Result<CapturedTable> table(const std::string& written, bool needs_identity);
   core::Result<std::vector<std::string>> key_of(std::uint32_t table);
+  core::Result<std::set<std::string>> generated_columns(std::uint32_t table);
+  /// A digest of the table's name, columns, key, partitions and files. It takes no lock on the table.
+  core::Result<std::string> fingerprint(std::uint32_t table);
+  /// Whether each name still refers to the same table.
+  core::Result<bool> have_same_names(std::span<const CapturedTable> tables);
+  /// Those of the tables whose UPDATEs and DELETEs fail while they are published, each with the cause and the remedy. It takes no lock on them.
+  core::Result<std::map<std::uint32_t, std::string>> unpublishable(const std::vector<std::uint32_t>& tables);
   core::Result<ValueType> type(std::uint32_t oid);
   core::Result<std::optional<SlotState>> slot(const std::string& name);
   /// @param count how many more are needed
@@ -57,12 +68,12 @@ class Catalog {
  private:
   std::unique_ptr<pg::BlockingConnection> connection_;
   std::map<std::uint32_t, ValueType> types_;
+  int major_version_ = 0;
 };
 
 /// Makes the session's text output independent of the server's settings, and lifts its time limits.
 core::Result<void> set_output_styles(pg::BlockingConnection& connection);
 /// Moves the server's words into the message.
 core::Error with_server_words(core::Error error);
-std::string quoted_literal(std::string_view text);
 
 }  // namespace flexi::connectors::postgres

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "connectors/postgres/changes/capture.hpp"
+#include "connectors/postgres/changes/publication_guard.hpp"
 #include "core/destination.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/murmur.hpp"
@@ -33,6 +34,58 @@ std::string default_slot(const std::string& reader, const std::string& database,
 core::Error changes_missed(const std::string& cause) {
   constexpr const char* kAdvice = "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset`, or `copy --restart`";
   return core::invalid_argument(cause + ", so changes are missing. " + kAdvice);
+}
+
+/// The result is stored, because the server's WAL will grow beyond the position again.
+Result<void> check_not_restored(Capture& capture) {
+  auto& position = capture.position;
+  FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT pg_current_wal_lsn()::text"));
+  const auto end = parse_lsn(rows.text(0, 0));
+  position.has_diverged |= end < position.lsn || std::ranges::any_of(position.snapshot_lsns, [end](auto& entry) { return end < entry.second; });
+  if (!position.has_diverged) return core::ok();
+  capture.intake.push(position.str());
+  return changes_missed("the server has been restored to an earlier state, or has failed over to a standby that was behind");
+}
+
+/// Explains a missing table, if it was renamed.
+Result<void> check_not_renamed(Capture& capture, const std::string& written) {
+  TableAddress address;
+  address.set_table(written);
+  for (const auto& [name, oid] : capture.position.tables) {
+    if (name != address.table && !name.ends_with("." + address.table)) continue;
+    FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT oid::regclass::text FROM pg_class WHERE oid = $1::oid AND to_regclass($2::text) IS NULL",
+                                                   {pg::number(oid), pg::text(name)}));
+    if (rows.size() == 0) continue;
+    return core::not_found(
+        "the table " + name + " was renamed to " + std::string(rows.text(0, 0)) +
+        ". Rename it back, or write its new name in changes. A copy or a source without a name then starts anew, so empty any mirror and drop the slot " +
+        capture.position.slot);
+  }
+  return core::ok();
+}
+
+/// Marks the tables whose rows at the destinations the stream cannot bring up to date, so that their next snapshot starts with a truncate event.
+void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published) {
+  auto& position = capture.position;
+  auto& tables = capture.tables;
+  const auto partial = std::ranges::find_if(tables, [&position](auto& table) { return position.partial_snapshot.starts_with(std::to_string(table.oid) + " "); });
+  if (partial == tables.end() || !published.contains(partial->oid)) position.partial_snapshot.clear();
+  if (partial != tables.end()) {
+    position.tables.try_emplace(partial->quoted(), 0);
+    std::rotate(tables.begin(), partial, partial + 1);  // another table's snapshot would overwrite its last key
+  }
+  for (const auto& table : tables) {
+    position.keys.try_emplace(table.quoted(), key_digest(table.key));
+    // A renamed table's mirror may have been renamed too.
+    if (std::ranges::any_of(position.tables, [&table](auto& entry) { return entry.second == table.oid; })) position.tables.try_emplace(table.quoted(), 0);
+  }
+  for (auto& [name, oid] : position.tables) {
+    const auto table = std::ranges::find(tables, name, &CapturedTable::quoted);
+    if (oid == 0 || (table != tables.end() && table->oid == oid && published.contains(oid))) continue;
+    oid = 0;
+    if (table == tables.end()) continue;
+    capture.intake.report_lost(0, name + " was replaced, or had left the publication" + (capture.takes_snapshots ? "; a new snapshot follows" : ""));
+  }
 }
 
 class ChangeSource final : public core::Source {
@@ -102,7 +155,13 @@ class ChangeSource final : public core::Source {
     const auto& publication = publication_of(configured_slot());
     FLEXI_TRY(const auto published, catalog.published_tables(publication));
     FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication, published));
-    return std::string();
+    FLEXI_TRY(const auto warning, publication_warning(catalog, publication, tables));
+    return warning.empty() ? warning : "but " + warning;
+  }
+
+  static Result<std::string> publication_warning(Catalog& catalog, const std::string& publication, const std::vector<CapturedTable>& tables) {
+    FLEXI_TRY(const auto sql, generated_columns_statement(catalog, publication, tables));
+    return sql.empty() ? sql : "the publication omits generated columns of a replica identity, so the application's UPDATEs and DELETEs fail. To fix it: " + sql;
   }
 
   Result<void> peek(core::Intake& intake) const {
@@ -111,7 +170,14 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(capture.tables, find_tables(catalog));
     FLEXI_TRY(restrict_tables(capture));
     intake.report_connected();
-    return read_snapshots(capture, {}, 0);
+    FLEXI_TRY(read_tables(capture, {}, 0));
+    if (!capture.has_all_snapshots()) return core::invalid_argument("a table was altered during the preview: run it again");
+    return core::ok();
+  }
+
+  Result<void> read_tables(Capture& capture, const std::string& exported, Lsn lsn) const {
+    FLEXI_TRY(auto current, Catalog::open(address_, [&capture] { return capture.intake.stopping(); }));
+    return read_snapshots(capture, current, exported, lsn);
   }
 
   static Result<void> restrict_tables(Capture& capture) {
@@ -125,20 +191,27 @@ class ChangeSource final : public core::Source {
     const Interrupted interrupted = [&intake] { return intake.stopping(); };
     FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
     FLEXI_TRY(catalog.check_wal_level());
-    Capture capture{intake, catalog, database_, {}};
+    Capture capture{.intake = intake, .catalog = catalog, .database = database_, .publication = {}, .takes_snapshots = options_.snapshot};
     auto& position = capture.position = ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
     if (!options_.slot.empty() && options_.slot != position.slot) return changes_missed("its position belongs to the slot " + position.slot);
     capture.publication = publication_of(position.slot);
+    const bool owns_publication = options_.publication.empty();
+    FLEXI_TRY(owns_publication ? repair_publication(catalog, capture.publication) : core::ok());
     FLEXI_TRY(const bool has_slot, check_slot(capture));
+    FLEXI_TRY(check_not_restored(capture));
+    for (const auto& name : runtime::parse_list(options_.changes)) {
+      FLEXI_TRY(check_not_renamed(capture, name));
+    }
     FLEXI_TRY(capture.tables, find_tables(catalog));
     FLEXI_TRY(auto replication, connect_replication(interrupted));
     FLEXI_TRY(catalog.check_free_slots(has_slot ? 0 : 1));
     FLEXI_TRY(publish(capture));
+    const auto guard = owns_publication ? guard_publication(address_, capture.publication) : std::jthread();
     FLEXI_TRY(restrict_tables(capture));
-    if (!std::ranges::all_of(capture.tables, [&capture](auto& table) { return capture.has_snapshot_of(table); })) {
+    if (!capture.has_all_snapshots()) {
       FLEXI_TRY(take_snapshot(capture, *replication, has_slot));
       replication.reset();  // drops a temporary slot
-      if (intake.stopping()) return core::ok();
+      if (intake.stopping() || !capture.has_all_snapshots()) return core::ok();
       FLEXI_TRY(replication, connect_replication(interrupted));
     }
     return read_changes(capture, *replication);
@@ -180,8 +253,11 @@ class ChangeSource final : public core::Source {
       if (!published || !published->contains(table.oid)) missing.append(missing.empty() ? "" : ", ").append(table.only());
     }
     if (missing.empty() && (!is_own || published->size() == tables.size())) return std::string();
-    const auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true)"
-                                : "ALTER PUBLICATION " + quoted_name(name) + (is_own ? " SET TABLE " + all : " ADD TABLE " + missing);
+    const std::string generated = catalog.major_version() >= 18 ? ", publish_generated_columns = stored" : "";
+    auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true" + generated + ")"
+                          : "ALTER PUBLICATION " + quoted_name(name) + (is_own ? " SET TABLE " + all : " ADD TABLE " + missing);
+    FLEXI_TRY(const auto prerequisite, generated_columns_statement(catalog, name, tables));
+    if (!is_own && !prerequisite.empty()) sql = prerequisite + "; " + sql;
     if (!is_own)
       return core::invalid_argument("the publication does not have all tables (a partitioned one needs publish_via_partition_root). To fix it: " + sql);
     FLEXI_TRY(const auto may_create, catalog.ask("SELECT has_database_privilege(current_database(), 'CREATE')"));
@@ -194,13 +270,9 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(const auto published, capture.catalog.published_tables(capture.publication));
     if (!published && position.lsn != 0) return changes_missed("the publication " + capture.publication + " no longer exists");
     FLEXI_TRY(const auto sql, publication_statement(capture.catalog, capture.tables, capture.publication, published));
-    std::erase_if(position.tables, [&capture](auto& entry) { return std::ranges::count(capture.tables, entry.first, &CapturedTable::quoted) == 0; });
-    for (const auto& table : capture.tables) {
-      const auto known = position.tables.find(table.quoted());
-      if (known == position.tables.end() || known->second == 0 || (known->second == table.oid && published->contains(table.oid))) continue;
-      capture.intake.report_lost(0, table.quoted() + " was created again, or had left the publication" + (options_.snapshot ? "; a new snapshot follows" : ""));
-      known->second = 0;
-    }
+    FLEXI_TRY(const auto warning, publication_warning(capture.catalog, capture.publication, capture.tables));
+    if (!warning.empty()) capture.intake.report_notice("warning: " + warning);
+    mark_outdated_tables(capture, published.value_or(std::set<std::uint32_t>()));
     // Once the publication is altered, nothing else tells that a table had left it.
     if (position.lsn != 0 && !(capture.intake.push(position.str()) && capture.intake.flush(std::chrono::seconds(30))))
       return core::unavailable("its position cannot be saved");
@@ -218,12 +290,13 @@ class ChangeSource final : public core::Source {
     if (!has_slot)
       capture.intake.report_notice("creating the replication slot " + position.slot +
                                    ", once open transactions have ended. It retains WAL whenever this source is not running: see `flexiconnect slots --help`");
-    auto created = replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput EXPORT_SNAPSHOT", kSlotCreationTimeout);
+    const auto* options = !has_slot && capture.catalog.major_version() >= 17 ? "(SNAPSHOT 'export', FAILOVER true)" : "EXPORT_SNAPSHOT";
+    auto created = replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
     if (!created) return with_server_words(std::move(created).error());
     const auto lsn = parse_lsn(created.value().text(0, 1));
     if (position.lsn == 0) position.first_lsn = position.lsn = lsn;
     capture.intake.report_connected();
-    if (options_.snapshot) return read_snapshots(capture, std::string(created.value().text(0, 2)), lsn);
+    if (options_.snapshot) return read_tables(capture, std::string(created.value().text(0, 2)), lsn);
     for (const auto& table : capture.tables) position.tables[table.quoted()] = table.oid;
     capture.intake.push(position.str());
     return core::ok();

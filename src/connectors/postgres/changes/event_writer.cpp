@@ -61,10 +61,11 @@ bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
   value_.assign("{\"op\":\"").append(1, event.op).append("\",\"key\":").append(key_).append(",\"before\":");
   append_row(value_, layout, event.before, [&event](auto& field) { return event.is_before_whole || field.column.is_identity; });
   append_row(value_.append(",\"after\":"), layout, event.after, [](auto&) { return true; });
+  const auto is_json_null = [](auto& field, auto& cell) { return field.type.kind == ValueType::Kind::json && cell.text == "null"; };
+  if (event.before && !layout.has_key) append_names(",\"before_json_nulls\":[", layout, *event.before, is_json_null);
   if (event.after) {
     append_names(",\"unchanged\":[", layout, *event.after, [](auto&, auto& cell) { return cell.kind == TupleCell::Kind::unchanged; });
-    append_names(",\"json_nulls\":[", layout, *event.after,
-                 [](auto& field, auto& cell) { return field.type.kind == ValueType::Kind::json && cell.text == "null"; });
+    append_names(",\"json_nulls\":[", layout, *event.after, is_json_null);
   }
   value_.append(",\"source\":").append(layout.source).append(event.transaction == 0 ? ",\"snapshot\":true" : ",\"snapshot\":false");
   append_number(value_, ",\"ts_ms\":", static_cast<std::uint64_t>(core::to_unix_micros(event.time) / 1000));

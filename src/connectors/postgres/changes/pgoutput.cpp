@@ -69,7 +69,8 @@ void read_row_change(StreamReader& in, StreamMessage& message) {
 
 void read_relation_message(StreamReader& in, StreamMessage& message) {
   message.relation = in.number<std::uint32_t>();
-  in.name(), in.name();
+  message.schema = in.name();
+  message.table = in.name();
   message.has_full_identity = in.number<char>() == 'f';
   message.columns.clear();
   for (auto count = in.number<std::uint16_t>(); count > 0 && !in.failed(); --count) {

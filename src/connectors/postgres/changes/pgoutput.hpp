@@ -46,6 +46,7 @@ struct StreamMessage {
   core::Timestamp committed_at{};
   std::uint32_t transaction = 0, relation = 0;
   std::vector<std::uint32_t> truncated{};
+  std::string_view schema{}, table{};  ///< of a relation, at the time of the transaction
   bool has_full_identity = false;
   std::vector<RelationColumn> columns{};
   Tuple before{}, after{};

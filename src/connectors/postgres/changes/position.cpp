@@ -4,10 +4,25 @@
 #include <charconv>
 
 #include "runtime/text/json.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::postgres {
 
 namespace {
+
+/// Each entry is "NUMBER NAME".
+core::Result<void> read_table_numbers(const runtime::JsonObject& json, std::string_view member, auto& numbers) {
+  FLEXI_TRY(const auto entries, json.strings(member));
+  for (const auto& entry : entries.value_or(std::vector<std::string>()))
+    std::from_chars(entry.data(), entry.data() + entry.size(), numbers[entry.substr(entry.find(' ') + 1)]);
+  return core::ok();
+}
+
+void write_table_numbers(runtime::JsonWriter& json, std::string_view member, const auto& numbers) {
+  json.key(member).begin_array();
+  for (const auto& [name, number] : numbers) json.value(std::to_string(number) + " " + name);
+  json.end_array();
+}
 
 core::Result<ChangePosition> read_change_position(std::string_view checkpoint) {
   FLEXI_TRY(const auto json, runtime::JsonObject::parse(checkpoint));
@@ -18,13 +33,18 @@ core::Result<ChangePosition> read_change_position(std::string_view checkpoint) {
         {"count", &position.count},
         {"lsn", &position.lsn},
         {"commit_lsn", &position.commit_lsn},
+        {"last_commit", &position.last_commit},
+        {"last_commit_micros", &position.last_commit_micros},
         {"ordinal", &position.ordinal}}) {
     FLEXI_TRY(const auto number, json.integer(name));
     *member = static_cast<std::uint64_t>(number.value_or(0));
   }
-  FLEXI_TRY(const auto tables, json.strings("tables"));
-  for (const auto& entry : tables.value_or(std::vector<std::string>()))
-    std::from_chars(entry.data(), entry.data() + entry.size(), position.tables[entry.substr(entry.find(' ') + 1)]);
+  FLEXI_TRY(read_table_numbers(json, "tables", position.tables));
+  FLEXI_TRY(read_table_numbers(json, "snapshot_lsns", position.snapshot_lsns));
+  FLEXI_TRY(read_table_numbers(json, "keys", position.keys));
+  FLEXI_TRY(const auto publication, json.string("publication"));
+  position.publication = publication.value_or("");
+  position.has_diverged = json.has("has_diverged");
   FLEXI_TRY(const auto partial, json.string("partial_snapshot"));
   FLEXI_TRY(const auto key, json.strings("last_key"));
   if (partial && key) position.partial_snapshot = *partial, position.last_key = *key;
@@ -41,15 +61,24 @@ std::optional<ChangePosition> ChangePosition::parse(std::string_view checkpoint)
 std::string ChangePosition::str() const {
   runtime::JsonWriter json;
   json.begin_object().field("slot", slot).field("first_lsn", first_lsn).field("count", count);
-  json.field("lsn", lsn).field("commit_lsn", commit_lsn).field("ordinal", ordinal).key("tables").begin_array();
-  for (const auto& [name, oid] : tables) json.value(std::to_string(oid) + " " + name);
-  json.end_array();
+  json.field("lsn", lsn).field("commit_lsn", commit_lsn).field("ordinal", ordinal);
+  write_table_numbers(json, "tables", tables);
+  if (!snapshot_lsns.empty()) write_table_numbers(json, "snapshot_lsns", snapshot_lsns);
+  if (!keys.empty()) write_table_numbers(json, "keys", keys);
+  if (!publication.empty()) json.field("publication", publication).field("last_commit", last_commit).field("last_commit_micros", last_commit_micros);
+  if (has_diverged) json.field("has_diverged", true);
   if (!partial_snapshot.empty()) {
     json.field("partial_snapshot", partial_snapshot).key("last_key").begin_array();
     for (const auto& value : last_key) json.value(value);
     json.end_array();
   }
   return json.end_object().take();
+}
+
+std::uint64_t key_digest(const std::vector<std::string>& columns) {
+  std::uint64_t digest = 0;
+  for (const auto& name : columns) digest ^= runtime::murmur64(name);
+  return digest;
 }
 
 }  // namespace flexi::connectors::postgres

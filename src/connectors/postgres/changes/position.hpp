@@ -21,13 +21,24 @@ struct ChangePosition {
   Lsn commit_lsn = 0;         ///< of the transaction that has been read in part; 0: there is none
   std::uint64_t ordinal = 0;  ///< of its last record
 
-  /// The tables whose snapshot is complete, by name, with their oids. 0: it was, but changes have been missed since.
+  /// The tables whose snapshot is complete, by name, with their oids. 0: destinations have rows of it, but these are incomplete or outdated.
   std::map<std::string, std::uint32_t> tables{};
-  std::string partial_snapshot{};      ///< the oid and the key columns of the table whose snapshot is under way
+  std::string partial_snapshot{};  ///< the oid, the key columns and (since 0.3.0) the fingerprint of the table whose snapshot is under way
   std::vector<std::string> last_key{};  ///< of that snapshot
+
+  // The following members are absent from the checkpoints of 0.2.0.
+  std::map<std::string, Lsn> snapshot_lsns{};  ///< by table: its snapshot includes the transactions before this
+  std::map<std::string, std::uint64_t> keys{};  ///< by table: key_digest() of its last event
+  std::string publication{};  ///< that `last_commit` was read from
+  Lsn last_commit = 0;  ///< the publication has no transaction between this one and `lsn`
+  std::uint64_t last_commit_micros = 0;  ///< its Unix time; 0: `last_commit` is only where reading began
+  bool has_diverged = false;  ///< the server was restored, so only a reset helps
 
   static std::optional<ChangePosition> parse(std::string_view checkpoint);
   std::string str() const;
 };
+
+/// Of the names of a key's columns, in any order.
+std::uint64_t key_digest(const std::vector<std::string>& columns);
 
 }  // namespace flexi::connectors::postgres

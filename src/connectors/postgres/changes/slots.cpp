@@ -35,6 +35,8 @@ Result<std::vector<SlotRow>> list_slots(drivers::Endpoint endpoint) {
 Result<void> drop_slot(drivers::Endpoint endpoint, const std::string& name) {
   FLEXI_TRY(auto catalog, open_for_slots(std::move(endpoint)));
   FLEXI_TRY(const auto slot, catalog.slot(name));
+  // A publication outlives a slot that was lost or never completed, and still restricts its tables.
+  if (!slot && name.starts_with("flexiconnect_") && catalog.ask("DROP PUBLICATION " + pg::quoted_name(name))) return core::ok();
   if (!slot || !slot->is_ours) return core::not_found("this database has no pgoutput slot " + name + ": `flexiconnect slots list` shows its slots");
   if (slot->reader_pid != 0) return core::unavailable("the slot " + name + " is being read: stop or remove its source first");
   FLEXI_TRY(catalog.ask("SELECT pg_drop_replication_slot($1::name)", {pg::text(name)}));

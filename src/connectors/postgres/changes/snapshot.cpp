@@ -26,9 +26,11 @@ class TableSnapshot {
 
   Result<void> read() {
     FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key));
-    if (const auto name = std::to_string(table_.oid) + " " + key_list_; std::exchange(position_.partial_snapshot, name) != name) position_.last_key.clear();
+    const auto without_fingerprint = std::to_string(table_.oid) + " " + key_list_;  // as 0.2.0 stored it
+    const auto previous = std::exchange(position_.partial_snapshot, without_fingerprint + " " + table_.fingerprint);
+    if (previous != position_.partial_snapshot && previous != without_fingerprint) position_.last_key.clear();
     capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of " : "resuming the snapshot of ") + table_.quoted());
-    if (position_.tables.erase(table_.quoted()) > 0) add_truncate();
+    if (position_.last_key.empty()) start();
     event_.after = &row_;
     auto copied = capture_.catalog.connection().copy_out(
         query(), [this](std::string_view line) { add_row(line); }, kSnapshotSilence);
@@ -41,8 +43,12 @@ class TableSnapshot {
   }
 
  private:
-  /// Destinations still have the rows of an earlier table with this name.
-  void add_truncate() {
+  void start() {
+    const auto name = table_.quoted();
+    if (event_.lsn > position_.lsn) position_.snapshot_lsns[name] = event_.lsn;
+    position_.keys[name] = key_digest(table_.key);
+    if (const bool is_first = position_.tables.insert_or_assign(name, 0).second; is_first) return;
+    // Destinations still have earlier rows under this name.
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
     capture_.intake.push(position_.str());
   }
@@ -76,19 +82,39 @@ class TableSnapshot {
   std::string buffer_;
 };
 
+/// @return false: the table has been altered, and the snapshot may not show its rows
+Result<bool> lock_unaltered(Capture& capture, Catalog& current, const CapturedTable& table) {
+  // Unlike LOCK TABLE, this needs only a column privilege.
+  auto locked = capture.catalog.connection().run("SELECT FROM " + table.only() + " LIMIT 0", kSnapshotSilence);
+  FLEXI_TRY(const auto fingerprint, current.fingerprint(table.oid));
+  FLEXI_TRY(const bool has_same_name, current.have_same_names({&table, 1}));
+  if (fingerprint != table.fingerprint || !has_same_name) return false;
+  if (!locked) return with_server_words(std::move(locked).error());
+  return true;
+}
+
 }  // namespace
 
-Result<void> read_snapshots(Capture& capture, const std::string& exported, Lsn lsn) {
+Result<void> read_snapshots(Capture& capture, Catalog& current, const std::string& exported, Lsn lsn) {
   FLEXI_TRY(capture.catalog.ask("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
   if (!exported.empty()) {
     FLEXI_TRY(capture.catalog.ask("SET TRANSACTION SNAPSHOT " + quoted_literal(exported)));
   }
+  FLEXI_TRY(capture.catalog.ask("SAVEPOINT unlocked"));
   for (const auto& table : capture.tables) {
     if (capture.has_snapshot_of(table)) continue;
+    FLEXI_TRY(const bool is_unaltered, lock_unaltered(capture, current, table));
+    if (!is_unaltered) {
+      capture.intake.report_notice(table.quoted() + " was altered after the snapshot began, and needs a newer one");
+      capture.intake.push(capture.position.str());
+      break;
+    }
     FLEXI_TRY(TableSnapshot(capture, table, lsn).read());
     if (capture.intake.stopping()) return core::ok();
+    // A migration that waits for the lock would block the application's queries behind it.
+    FLEXI_TRY(capture.catalog.ask("ROLLBACK TO unlocked"));
   }
-  FLEXI_TRY(capture.catalog.ask("COMMIT"));
+  FLEXI_TRY(capture.catalog.ask("ROLLBACK"));
   return core::ok();
 }
 

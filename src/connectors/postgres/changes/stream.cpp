@@ -2,6 +2,7 @@
 // The replication protocol: when records are pushed, and what is confirmed to the server.
 #include <algorithm>
 
+#include "connectors/postgres/changes/history_check.hpp"
 #include "connectors/postgres/changes/transaction_reader.hpp"
 
 namespace flexi::connectors::postgres {
@@ -18,9 +19,10 @@ class ChangeStream {
 
   Result<void> run() {
     FLEXI_TRY(start());
-    while (!intake_.stopping() && is_published_) {
+    while (!intake_.stopping() && !must_restart()) {
       FLEXI_TRY(step());
     }
+    FLEXI_TRY(intake_.stopping() ? core::ok() : push());
     // Records beyond the last push are dropped. The slot need not wait for the next run to release its WAL.
     if (intake_.flush(1s)) (void)confirm(false);
     return core::ok();
@@ -33,14 +35,24 @@ class ChangeStream {
   /// While it decodes a large transaction, the server answers only at half of its wal_sender_timeout.
   static constexpr auto kSilenceLimit = 120s;
 
+  bool must_restart() const { return !has_same_tables_ || reader_.must_restart() || position_.has_diverged; }
+
   Result<void> start() {
     FLEXI_TRY(const auto system, connection_.run("IDENTIFY_SYSTEM", kCommandTimeout));
     end_at_start_ = parse_lsn(system.text(0, 2));
-    if (end_at_start_ < position_.lsn)
-      return core::invalid_argument("the server's WAL ends before the position that was read: it has been restored to an earlier state. Reset the source");
+    if (std::exchange(position_.publication, capture_.publication) != capture_.publication) {
+      position_.last_commit = position_.lsn;
+      position_.last_commit_micros = 0;
+    }
+    FLEXI_TRY(const auto slot, capture_.catalog.slot(position_.slot));
+    history_ = HistoryCheck(position_, slot ? slot->confirmed : 0);
+    if (slot && slot->lacks_failover) {
+      auto altered = connection_.run("ALTER_REPLICATION_SLOT " + pg::quoted_name(position_.slot) + " (FAILOVER true)", kCommandTimeout);
+      if (!altered) return with_server_words(std::move(altered).error());
+    }
     std::string names;  // the replication protocol has no escape strings
     for (const char c : pg::quoted_name(capture_.publication)) names.append(c == '\'' ? 2 : 1, c);
-    auto started = connection_.run("START_REPLICATION SLOT " + pg::quoted_name(position_.slot) + " LOGICAL " + lsn_text(position_.lsn) +
+    auto started = connection_.run("START_REPLICATION SLOT " + pg::quoted_name(position_.slot) + " LOGICAL " + lsn_text(history_.start()) +
                                        " (proto_version '1', publication_names '" + names + "')",
                                    kCommandTimeout);
     if (!started) return with_server_words(std::move(started).error());
@@ -54,10 +66,10 @@ class ChangeStream {
     if (!is_idle) {
       FLEXI_TRY(handle(read.value()));
     }
-    if (intake_.stopping()) return core::ok();
+    if (intake_.stopping() || must_restart()) return core::ok();
     const auto now = Clock::now();
     if (!is_idle) heard_at_ = now;
-    const bool is_caught_up = !reader_.in_transaction() && position_.lsn >= end_at_start_ && (is_idle || intake_.is_draining());
+    const bool is_caught_up = history_.has_passed() && !reader_.in_transaction() && position_.lsn >= end_at_start_ && (is_idle || intake_.is_draining());
     if ((has_unpushed() && (is_idle || now > pushed_at_ + kLongestLinger)) || (is_caught_up && intake_.is_draining())) {
       FLEXI_TRY(push());
     }
@@ -69,6 +81,8 @@ class ChangeStream {
 
   Result<void> handle(std::string_view bytes) {
     if (!message_.parse(bytes)) return core::unavailable("the server has sent a malformed replication message");
+    position_.has_diverged = !history_.accepts(message_);
+    if (position_.has_diverged) return core::ok();
     if (message_.kind == StreamMessage::Kind::begin || message_.lsn >= end_at_start_) report_connected();
     if (message_.kind != StreamMessage::Kind::keepalive) return reader_.read(message_);
     if (!reader_.in_transaction()) position_.lsn = std::max(position_.lsn, message_.lsn);
@@ -100,7 +114,7 @@ class ChangeStream {
   Result<void> confirm(bool wants_reply) {
     confirmed_at_ = Clock::now();
     const auto committed = ChangePosition::parse(intake_.checkpoint());
-    return connection_.write_stream(status_update(committed ? committed->lsn : 0, wants_reply), kCommandTimeout);
+    return connection_.write_stream(status_update(committed && history_.has_passed() ? committed->lsn : 0, wants_reply), kCommandTimeout);
   }
 
   Result<void> measure_slot() {
@@ -112,10 +126,16 @@ class ChangeStream {
   /// Also saves the position that keepalives have advanced, so that a slot of quiet tables releases its WAL.
   Result<void> check() {
     checked_at_ = Clock::now();
+    std::erase_if(position_.snapshot_lsns, [this](auto& entry) { return entry.second <= position_.lsn; });
     FLEXI_TRY(push());
     FLEXI_TRY(measure_slot());
     FLEXI_TRY(const auto published, capture_.catalog.published_tables(capture_.publication));
-    is_published_ = published && std::ranges::all_of(capture_.tables, [&published](auto& table) { return published->contains(table.oid); });
+    FLEXI_TRY(const bool have_same_names, capture_.catalog.have_same_names(capture_.tables));
+    std::vector<std::uint32_t> oids(capture_.tables.size());
+    std::ranges::transform(capture_.tables, oids.begin(), &CapturedTable::oid);
+    FLEXI_TRY(const auto problems, capture_.catalog.unpublishable(oids));
+    has_same_tables_ =
+        have_same_names && problems.empty() && published && std::ranges::all_of(oids, [&published](auto oid) { return published->contains(oid); });
     return core::ok();
   }
 
@@ -124,11 +144,12 @@ class ChangeStream {
   ChangePosition& position_;
   pg::BlockingConnection& connection_;
   TransactionReader reader_;
+  HistoryCheck history_;
   StreamMessage message_;
   Lsn end_at_start_ = 0;
   std::uint64_t pushed_count_ = position_.count;
   Clock::time_point heard_at_ = Clock::now(), pushed_at_{}, confirmed_at_{}, checked_at_{};
-  bool is_published_ = true, is_connected_ = false;
+  bool has_same_tables_ = true, is_connected_ = false;
 };
 
 }  // namespace

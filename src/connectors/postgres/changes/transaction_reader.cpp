@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/timestamp.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -10,6 +12,8 @@ using core::Result;
 namespace {
 
 constexpr std::chrono::seconds kFetchTimeout{30};
+/// Limited, because a commit may itself be waiting for this reader as its synchronous standby.
+constexpr std::chrono::seconds kCatalogVisibilityWait{1};
 
 bool is_unchanged(const TupleCell& cell) { return cell.kind == TupleCell::Kind::unchanged; }
 
@@ -25,20 +29,24 @@ Result<void> TransactionReader::read(StreamMessage& message) {
   using Kind = StreamMessage::Kind;
   auto& position = capture_.position;
   switch (message.kind) {
-    case Kind::begin: transaction_ = {.lsn = message.lsn, .transaction = message.transaction, .time = message.committed_at}; break;
+    case Kind::begin:
+      transaction_ = {.lsn = message.lsn, .transaction = message.transaction, .time = message.committed_at};
+      position.last_commit = message.lsn;
+      position.last_commit_micros = static_cast<std::uint64_t>(core::to_unix_micros(message.committed_at));
+      break;
     case Kind::commit:
       position.lsn = std::max(position.lsn, message.lsn);
       if (transaction_.lsn >= position.commit_lsn) position.commit_lsn = position.ordinal = 0;
       transaction_ = {};
       break;
-    case Kind::relation: return describe(message);
+    case Kind::relation: describe(message); break;
     case Kind::insert:
     case Kind::update:
     case Kind::remove: return read_row(message);
     case Kind::truncate:
       for (const auto oid : message.truncated) {
-        const auto relation = relations_.find(oid);
-        FLEXI_TRY(add(relation == relations_.end() ? nullptr : &relation->second.layout, {.op = 't'}));
+        FLEXI_TRY(const auto* relation, find_relation(oid));
+        FLEXI_TRY(add(relation ? &relation->layout : nullptr, {.op = 't'}));
       }
       break;
     case Kind::keepalive:
@@ -47,34 +55,90 @@ Result<void> TransactionReader::read(StreamMessage& message) {
   return core::ok();
 }
 
-Result<void> TransactionReader::describe(const StreamMessage& message) {
+void TransactionReader::describe(const StreamMessage& message) {
   const auto table = std::ranges::find(capture_.tables, message.relation, &CapturedTable::oid);
-  if (table == capture_.tables.end()) return core::ok();
-  std::vector<std::string> key;
-  for (const auto& column : message.columns)
-    if (column.is_identity) key.push_back(column.name);
-  if (message.has_full_identity) {
-    FLEXI_TRY(key, capture_.catalog.key_of(table->oid));
+  if (table == capture_.tables.end()) return;
+  const auto& snapshots = capture_.position.snapshot_lsns;
+  const auto snapshot = snapshots.find(table->quoted());
+  Relation relation{.table = &*table,
+                    .columns = message.columns,
+                    .has_full_identity = message.has_full_identity,
+                    .has_other_name = message.schema != table->schema || message.table != table->name,
+                    .snapshot_lsn = snapshot == snapshots.end() ? 0 : snapshot->second};
+  relations_.insert_or_assign(message.relation, std::move(relation));
+}
+
+Result<const TransactionReader::Relation*> TransactionReader::find_relation(std::uint32_t oid) {
+  const auto found = relations_.find(oid);
+  if (must_restart_ || found == relations_.end() || transaction_.lsn < std::max(capture_.position.lsn, found->second.snapshot_lsn)) return nullptr;
+  FLEXI_TRY(found->second.is_resolved ? core::ok() : resolve(found->second));
+  return must_restart_ ? nullptr : &found->second;
+}
+
+Result<void> TransactionReader::resolve(Relation& relation) {
+  auto& table = *relation.table;
+  const auto has_known_columns = [&table](const std::vector<RelationColumn>& columns) {
+    const auto name_and_type = [](const RelationColumn& column) { return std::tie(column.name, column.type); };
+    return std::ranges::equal(table.columns, columns, {}, name_and_type, name_and_type);
+  };
+  auto columns = relation.columns;
+  const bool may_have_generated = capture_.catalog.major_version() >= 18 && !has_known_columns(columns);
+  if (relation.has_other_name || relation.has_full_identity || may_have_generated) {
+    FLEXI_TRY(wait_until_visible(std::chrono::steady_clock::now() + kCatalogVisibilityWait));
   }
-  FLEXI_TRY(auto layout, RowLayout::of(capture_.catalog, capture_.database, *table, message.columns, key));
-  const auto name_and_type = [](const RelationColumn& column) { return std::tie(column.name, column.type); };
-  if (!std::ranges::equal(table->columns, message.columns, {}, name_and_type, name_and_type))
-    capture_.intake.report_notice("warning: the columns of " + table->quoted() + " have changed; ALTER TABLE sends no events for the rows that it has");
-  table->columns = message.columns;
-  relations_.insert_or_assign(message.relation, Relation{&*table, std::move(layout)});
+  if (relation.has_other_name) {
+    FLEXI_TRY(const bool has_name_again, capture_.catalog.have_same_names({&table, 1}));
+    must_restart_ = !has_name_again;
+    if (must_restart_) return core::ok();
+  }
+  if (may_have_generated) {
+    FLEXI_TRY(const auto generated, capture_.catalog.generated_columns(table.oid));
+    for (auto i = std::ssize(columns); i-- > 0;)
+      if (generated.contains(columns.begin()[i].name)) columns.erase(columns.begin() + relation.generated.emplace_back(i));
+  }
+  FLEXI_TRY(const auto key, resolve_key(relation));
+  FLEXI_TRY(relation.layout, RowLayout::of(capture_.catalog, capture_.database, table, columns, key));
+  if (!has_known_columns(columns))
+    capture_.intake.report_notice("warning: the columns of " + table.quoted() + " have changed; ALTER TABLE sends no events for the rows that it has");
+  table.columns = std::move(columns);
+  relation.is_resolved = true;
   return core::ok();
 }
 
+/// With REPLICA IDENTITY FULL the stream does not name the key, and the catalog's may not have been unique at the time of the change.
+Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& relation) {
+  const auto name = relation.table->quoted();
+  std::vector<std::string> key;
+  for (const auto& column : relation.columns)
+    if (column.is_identity) key.push_back(column.name);
+  if (relation.has_full_identity) {
+    FLEXI_TRY(key, capture_.catalog.key_of(relation.table->oid));
+  }
+  const auto digest = key_digest(key);
+  if (std::exchange(capture_.position.keys[name], digest) == digest || !relation.has_full_identity) return key;
+  if (capture_.takes_snapshots) {
+    capture_.intake.report_lost(0, "the key of " + name + " has changed; a new snapshot replaces its unread changes");
+    capture_.position.tables[name] = 0;
+    must_restart_ = true;
+  } else {
+    capture_.intake.report_notice("warning: the key of " + name + " has changed; its unread changes get the new key, even those from before it was unique");
+  }
+  return key;
+}
+
 Result<void> TransactionReader::read_row(StreamMessage& message) {
-  const auto found = relations_.find(message.relation);
-  if (found == relations_.end()) return add(nullptr, {});
-  const auto& layout = found->second.layout;
+  FLEXI_TRY(const auto* relation, find_relation(message.relation));
+  if (!relation) return add(nullptr, {});
+  const auto& layout = relation->layout;
   auto &before = message.before, &after = message.after;
-  if ((!before.empty() && before.size() != layout.fields.size()) || (!after.empty() && after.size() != layout.fields.size()))
-    return core::unavailable("the server has sent a row that does not match its table's columns");
+  for (auto* row : {&before, &after}) {
+    if (row->empty()) continue;
+    if (row->size() != relation->columns.size()) return core::unavailable("the server has sent a row that does not match its table's columns");
+    for (const auto index : relation->generated) row->erase(row->begin() + index);
+  }
   for (std::size_t i = 0; !before.empty() && i < after.size(); ++i)
     if (is_unchanged(after[i]) && before[i].kind == TupleCell::Kind::text) after[i] = before[i];
-  if (!after.empty() && has_other_key(layout, before, after)) return read_key_change(found->second, message);
+  if (!after.empty() && has_other_key(layout, before, after)) return read_key_change(*relation, message);
   const char op = message.kind == StreamMessage::Kind::insert ? 'c' : message.kind == StreamMessage::Kind::update ? 'u' : 'd';
   return add(&layout, {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
 }
@@ -87,11 +151,11 @@ Result<void> TransactionReader::read_key_change(const Relation& relation, Stream
 }
 
 /// A transaction is decoded once its commit is in the WAL, which is before other sessions see it. It holds its own lock until they do.
-Result<void> TransactionReader::wait_until_visible() {
+Result<void> TransactionReader::wait_until_visible(std::chrono::steady_clock::time_point deadline) {
   for (;;) {
     FLEXI_TRY(const auto locks, capture_.catalog.ask("SELECT FROM pg_locks WHERE transactionid = $1::xid AND granted AND mode = 'ExclusiveLock'",
                                                      {pg::number(transaction_.transaction)}));
-    if (locks.size() == 0 || !capture_.intake.sleep(std::chrono::milliseconds(5))) return core::ok();
+    if (locks.size() == 0 || std::chrono::steady_clock::now() > deadline || !capture_.intake.sleep(std::chrono::milliseconds(5))) return core::ok();
   }
 }
 

@@ -16,17 +16,28 @@ class TransactionReader {
   /// @param message any but a keepalive; its cells may be changed
   core::Result<void> read(StreamMessage& message);
   bool in_transaction() const { return transaction_.transaction != 0; }
+  /// The last message was not read, because its table was renamed or needs a new snapshot.
+  bool must_restart() const { return must_restart_; }
 
  private:
   struct Relation {
-    const CapturedTable* table;
-    RowLayout layout;
+    CapturedTable* table;
+    std::vector<RelationColumn> columns;  ///< as the server sends them
+    bool has_full_identity, has_other_name;
+    Lsn snapshot_lsn;
+    bool is_resolved = false;  ///< the following members are set
+    RowLayout layout{};
+    std::vector<std::ptrdiff_t> generated{};  ///< indexes into `columns`, descending
   };
 
-  core::Result<void> describe(const StreamMessage& message);
+  void describe(const StreamMessage& message);
+  /// @return null: this transaction's changes of the table are skipped
+  core::Result<const Relation*> find_relation(std::uint32_t oid);
+  core::Result<void> resolve(Relation& relation);
+  core::Result<std::vector<std::string>> resolve_key(const Relation& relation);
   core::Result<void> read_row(StreamMessage& message);
   core::Result<void> read_key_change(const Relation& relation, StreamMessage& message);
-  core::Result<void> wait_until_visible();
+  core::Result<void> wait_until_visible(std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max());
   /// Fills the unchanged cells from the table, if it still has the row. They view the result.
   core::Result<pg::Rows> fetch_unchanged(const Relation& relation, Tuple& row);
   /// @param layout null: the table is not captured, and only the ordinal advances
@@ -37,6 +48,7 @@ class TransactionReader {
   const std::function<core::Result<void>()> push_;
   std::map<std::uint32_t, Relation> relations_;
   RowEvent transaction_;  ///< what its events have in common, and the last ordinal
+  bool must_restart_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/mirror.hpp"
+
+namespace flexi::connectors::postgres {
+
+namespace {
+
+constexpr std::chrono::milliseconds kDescribeTimeout{1'500};
+
+constexpr const char* kSelectMirror = R"(
+SELECT attname::text, conname::text, EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2'),
+       EXISTS (SELECT FROM pg_constraint WHERE conrelid <> c.oid AND confrelid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)))
+FROM pg_class c LEFT JOIN pg_constraint ON conrelid = c.oid AND contype = 'p' LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = ANY(conkey)
+WHERE c.oid = $1::oid)";
+
+}  // namespace
+
+core::Result<Mirror> Mirror::describe(TableAddress address, pg::BlockingConnection& connection) {
+  Mirror mirror{.address = std::move(address)};
+  mirror.scope = mirror.address.table;
+  FLEXI_TRY(mirror.definition.describe(mirror.address, connection));
+  FLEXI_TRY(mirror.limits, read_value_limits(connection, mirror.definition.oid));
+  FLEXI_TRY(const auto rows, connection.ask(kSelectMirror, {pg::number(mirror.definition.oid)}, kDescribeTimeout));
+  if (rows.size() == 0) return core::not_found("the table has been dropped");
+  for (int row = 0; row < rows.size() && !rows.is_null(row, 0); ++row) mirror.primary_key.emplace_back(rows.text(row, 0));
+  mirror.primary_key_name = rows.text(0, 1);
+  mirror.has_update_rules = rows.integer(0, 2) != 0;
+  mirror.is_referenced = rows.integer(0, 3) != 0;
+  return mirror;
+}
+
+}  // namespace flexi::connectors::postgres

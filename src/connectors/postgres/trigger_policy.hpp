@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The effects of the source's triggers, rules and cascades arrive as events, so those of the mirror must not fire as well.
+//
+// Release 0.2.0 fired them, and a mirror that it wrote keeps doing so unless the option says otherwise.
+// Format: the row "triggers:WRITER" of `flexiconnect_cursors` has that decision in last_offset (1: they fire). It is stored before the first change.
+
+#include "connectors/postgres/cursor_row.hpp"
+#include "connectors/postgres/mirror.hpp"
+#include "drivers/endpoint/warning_reporter.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Lifetime/threads: the destination's thread
+class TriggerPolicy {
+ public:
+  /// @param option WriteOptions::triggers
+  explicit TriggerPolicy(std::string option) : option_(std::move(option)) {}
+
+  void report_warnings_to(drivers::WarningReporter::Warn warn) { warn_ = std::move(warn); }
+  /// For each connection, outside a transaction. @param cursor null without a journal @param earlier_writer the writer before a restore, or empty
+  core::Result<void> prepare(Table& home, const CursorRow* cursor, const std::string& earlier_writer);
+  /// What each transaction must run first; possibly empty.
+  std::string_view statement() const;
+  bool fires_all() const { return fires_all_; }
+  /// Within a transaction. @return unavailable, with the remedy, if something would fire that must not
+  core::Result<void> check(const Mirror& mirror, pg::BlockingConnection& connection);
+
+ private:
+  static core::Result<bool> is_legacy(Table& home, const CursorRow& cursor, const std::string& earlier_writer);
+
+  const std::string option_;
+  drivers::WarningReporter::Warn warn_;
+  std::set<std::string> warned_tables_;
+  bool fires_all_ = false, sets_role_ = false;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// PostgreSQL rounds a value to its column without an error, so a mirror would not notice that a type was widened on its source.
+
+#include <optional>
+#include <set>
+
+#include "connectors/postgres/table.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// The values that a column, or each element of an array column, stores exactly.
+struct ValueLimit {
+  enum class Kind { decimal, real, double_precision, seconds, date, label };
+
+  Kind kind = Kind::decimal;
+  int scale = 0;  ///< decimal, seconds: the digits after the point
+  std::string enum_type{};
+  std::set<std::string, std::less<>> labels{};
+
+  /// A malformed number or time fits, because the server refuses it.
+  bool fits(std::string_view value) const;
+  /// @param cell JSON if the column is an array @return the first value that does not fit
+  std::optional<std::string> find_misfit(std::string_view cell, const Column& column) const;
+};
+
+/// By column; most have none.
+using ValueLimits = std::map<std::string, ValueLimit>;
+core::Result<ValueLimits> read_value_limits(pg::BlockingConnection& connection, std::int64_t table);
+
+}  // namespace flexi::connectors::postgres
