@@ -192,7 +192,10 @@ Result<pg::Rows> ChangeApplier::execute(const Mirror& mirror, const Target& targ
   const auto& state = connection_.state();
   error.kind = concerns_one_record(state) ? core::ErrorKind::invalid_argument : core::ErrorKind::unavailable;
   if (!state.empty()) error.message = "the table " + table + " refuses the change: " + error.detail;
-  if (state == "42P10") error.message = missing_key_message(mirror, target);
+  if (state == "42P10") {
+    error.kind = core::ErrorKind::conflict;
+    error.message = missing_key_message(mirror, target);
+  }
   return rows;
 }
 

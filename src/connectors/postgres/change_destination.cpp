@@ -111,6 +111,8 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
       }
       const bool is_refused = applied.error().kind == core::ErrorKind::invalid_argument;
       transaction_records_ = std::max<std::size_t>(part.size() / 2, 1);
+      // A conflict asks for another key, so the changes that need the present one are applied first.
+      if (applied.error().kind == core::ErrorKind::conflict && part.size() > 1) continue;
       if (!is_refused) return about(address_, std::move(applied).error());
       if (part.size() > 1) continue;
       part.front().reject(std::move(applied).error());
