@@ -63,8 +63,9 @@ def test_anonymous_mail_is_refused_and_mail_with_a_key_is_delivered(cluster):
     assert "refused" not in cluster.mails()
 
 
-def test_a_redeploy_changes_production_only_on_request(cluster):
-    with cluster.load() as load:
+def test_a_redeploy_changes_production_only_on_request(cluster, request):
+    request.addfinalizer(lambda: cluster.make("swarm-deploy", "TAG=one", "PRODUCTION=yes"))  # for the other tests, even if this one fails
+    with cluster.load(rate=2, logins=0.1) as load:  # light, because five services are replaced at once
         for choice, state, status in (("no", "off", 202), ("yes", "on", 401)):
             for settings in ([f"PRODUCTION={choice}"], []):
                 assert f"production is {state}" in cluster.make("swarm-deploy", "TAG=one", *settings)
