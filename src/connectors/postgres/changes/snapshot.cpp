@@ -49,6 +49,8 @@ class TableSnapshot {
     position_.keys[name] = key_digest(table_.key);
     if (const bool is_first = position_.tables.insert_or_assign(name, 0).second; is_first) return;
     // Destinations still have earlier rows under this name.
+    capture_.intake.report_notice("warning: the snapshot of " + name +
+                                  " replaces an earlier one; mirrors first empty that table, including rows from other sources");
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
     capture_.intake.push(position_.str());
   }
