@@ -7,6 +7,7 @@ import pathlib
 import sqlite3
 import uuid
 
+import httpx
 import pytest
 from access_ingresses import bearer
 from conftest import EXAMPLE_USER, embedded_only, envelope, eventually, post_log, run_cli
@@ -85,6 +86,33 @@ def test_an_upgrade_needs_no_create_privilege(make_instance, pg_database):
     pg_database.run(f"CREATE ROLE {role} LOGIN PASSWORD 'secret'; GRANT ALL ON ALL TABLES IN SCHEMA public TO {role}")
     server = ready(make_instance(settings={"DSN": pg_database.dsn_with(user=role, password="secret")}))
     assert "0006_api_keys.sql" in keys(server, "add", "shop", "--actions", "log", code=3).stderr
+
+
+def test_commands_warn_if_the_server_uses_another_database(make_instance, pg_database):
+    server = make_instance(settings={"DSN": pg_database.dsn}).start()
+    del server.settings["DSN"]
+    assert "has no effect" in keys(server, "add", "shop", "--actions", "log").stderr and "has no effect" in server.users("list").stderr
+    server.terminate()
+    assert keys(server.start(), "list").stderr == ""
+
+
+@pytest.mark.parametrize("own", [{"FLEXI_AUTHENTICATION_ADMINISTRATORS": EXAMPLE_USER["email"]}], indirect=True)
+@pytest.mark.parametrize("revoked", ["/keys/reader", "/users/1"])
+def test_a_tail_ends_with_its_credential(own, revoked):
+    with own.client() as client:
+        key = client.post("/keys", json={"name": "reader", "actions": ["logs.tail"]}).json()["data"]["key"]
+        headers = bearer(key if "keys" in revoked else client.post("/authenticate", json=EXAMPLE_USER).headers["x-flexi-token"])
+        with client.stream("GET", "/logs/tail", headers=headers) as tail:
+            entries = (line for line in tail.iter_lines() if "confidential" in line)
+
+            def arrives():
+                envelope(post_log(client, "event", "confidential", ack="stored"), 202)
+                with contextlib.suppress(httpx.RemoteProtocolError):
+                    return next(entries, None)
+
+            assert arrives()
+            envelope(client.delete(revoked), 200)
+            eventually(lambda: not arrives(), "the tail has ended", seconds=10)
 
 
 def test_the_stored_format(own):

@@ -114,7 +114,7 @@ void add_keys(Commands& commands) {
   adding.add_option("--actions", options.actions, "The actions that it may call, separated by commas: mail,log,orders")->required();
   adding.add_flag("--create", options.create, "Create the data folder if it does not exist");
   add("list", "List the keys", [&] { return run_key_call(commands, {.action = core::actions::kKeysList, .http = {.url = "/keys"}, .print = print_keys}); });
-  add("revoke", "Revoke a key", [&] { return revoke_key(commands, options.name); }).add_option("name", options.name, "The key's name")->required();
+  add("revoke", "Revoke a key", [&] { return revoke_key(commands, options.name); }).alias("delete")->add_option("name", options.name, "The key's name")->required();
 }
 
 }  // namespace flexi::apps::cli

@@ -85,6 +85,7 @@ void Commands::add_folder_or_server(CLI::App& command) {
   // No variable: FLEXI_URL is meant for the commands that always need a server.
   add_url(command, "A running server instead of the data folder");
   command.add_option("--token-file", target.token_file, "File with the administrator's token, for --url")->envname("FLEXI_ADMIN_TOKEN_FILE");
+  command.add_option("--config", flags.config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   add_data_dir(command);
 }
 

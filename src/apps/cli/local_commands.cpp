@@ -97,6 +97,8 @@ Result<void> with_user_storage(Settings settings, const UsersOptions& options, c
   if (!(settings.elsewhere() & stores::kUsers)) {
     FLEXI_TRY(auto opened, folder_of(settings, options));
     folder.emplace(std::move(opened));
+    if (folder->has_external_users())
+      std::cerr << "warning: this has no effect on the server of " << settings.data_dir << ", whose users and keys are in another database: set its DSN, or use --url\n";
   }
   Process process(settings, 1);
   FLEXI_TRY(auto storage, Storage::open(settings, {.keeps = stores::kUsers}, folder ? &*folder : nullptr, process));

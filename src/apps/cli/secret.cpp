@@ -6,6 +6,7 @@
 
 #include <iostream>
 
+#include "core/key_store.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -61,6 +62,7 @@ core::Result<std::string> read_new_password() {
 }
 
 core::Result<std::string> read_token_file(const std::string& file) {
+  if (file.starts_with(core::kKeyPrefix) && ::access(file.c_str(), F_OK) != 0) return core::invalid_argument("--token-file takes the name of a file that contains the key, not the key");
   FLEXI_TRY(const auto text, runtime::read_secret_file(file));
   return std::string(runtime::trimmed(std::string_view(text).substr(0, text.find_first_of("\r\n"))));
 }

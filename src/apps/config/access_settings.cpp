@@ -75,10 +75,12 @@ std::string exposure_notice(const Settings& settings) {
   return text;
 }
 
-runtime::Problems access_problems(const Settings& settings) {
+runtime::Problems access_problems(const Settings& settings, const std::map<std::string, std::string>& origins) {
   runtime::Problems problems;
-  const auto check = [&problems](const std::string& group, const std::vector<std::string>& callers) {
+  const auto check = [&](const std::string& group, const std::vector<std::string>& callers) {
     if (const auto rule = Rule::parse(callers); !rule) problems.push_back({group + ".callers", rule.error().message});
+    if (callers.empty() && origins.contains(group + ".callers"))
+      problems.push_back({group + ".callers", R"(is empty: write ["nobody"], or remove it for the default)"});
   };
   for (const auto& [name, callers] : built_in_callers(settings)) check("broker." + name, callers);
   for (const auto& [name, action] : settings.actions) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,8 @@ std::vector<std::string> open_to_other_machines(const Settings& settings, const 
 /// The same as a sentence, with the remedy. Empty: nothing is open.
 std::string exposure_notice(const Settings& settings);
 
-runtime::Problems access_problems(const Settings& settings);
+/// @param origins the keys that were given
+runtime::Problems access_problems(const Settings& settings, const std::map<std::string, std::string>& origins);
 runtime::Problems access_warnings(const Settings& settings);
 
 }  // namespace flexi::apps

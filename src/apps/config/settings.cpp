@@ -210,7 +210,6 @@ runtime::Problems Settings::validate() const {
   if (const auto wanted = missing_destination(); storage == "auto" && !wanted.empty())
     problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or set \"embedded\" to store its data in data_dir"});
   if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "requires a token: set admin_token_file"});
-  append(problems, access_problems(*this));
   check_addresses(problems, *this);
   append_problems(problems, "peers", peers.validate());
   append_problems(problems, "tls", tls.validate());
@@ -407,6 +406,8 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
     loaded.settings = Settings::of(role, profile);
     problems = read();
   }
+  for (auto& problem : problems)
+    if (problem.path.ends_with(".production") || problem.path.ends_with(".admin_token_file")) problem.message += "; move it above the file's first [table]";
   append(loaded.problems, problems);
   read_as_meant(loaded.settings, Settings::of(role, profile));
   for (auto& [name, action] : loaded.settings.actions) {
@@ -423,7 +424,9 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);
   // Values that could not be read keep their defaults, so the rest can be judged in the same run.
-  for (auto& problem : loaded.settings.validate()) {
+  auto invalid = loaded.settings.validate();
+  append(invalid, access_problems(loaded.settings, origins));
+  for (auto& problem : invalid) {
     const auto origin = origins.find(problem.path);
     loaded.problems.push_back({problem.path, problem.message + (origin == origins.end() ? "" : " (" + origin->second + ")")});
   }

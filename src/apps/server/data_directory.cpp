@@ -67,4 +67,13 @@ DataDirectory::~DataDirectory() {
   if (lock_ >= 0) ::close(lock_);
 }
 
+bool DataDirectory::has_external_users() const { return ::access((path_ + "/external-users").c_str(), F_OK) == 0; }
+
+void DataDirectory::set_external_users(bool external) const {
+  // Only a warning depends on the marker, so a failure is ignored.
+  const auto marker = path_ + "/external-users";
+  if (!external) ::unlink(marker.c_str());
+  else if (const int file = ::open(marker.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600); file >= 0) ::close(file);
+}
+
 }  // namespace flexi::apps

@@ -28,6 +28,9 @@ class DataDirectory {
   std::string database_file() const { return path_ + "/flexiconnect.db"; }
   /// The key of logins' tokens, where the settings name none.
   std::string token_key_file() const { return path_ + "/token.key"; }
+  /// Whether the last server in this folder had its users in another database, so that the ones here are not in use.
+  bool has_external_users() const;
+  void set_external_users(bool external) const;
 
  private:
   DataDirectory(std::string path, int lock) : path_(std::move(path)), lock_(lock) {}

@@ -314,6 +314,7 @@ Result<void> run(const Settings& settings, ReloadService::Load load) {
   if (settings.embeds()) {
     FLEXI_TRY(auto opened, DataDirectory::open(settings.data_dir));
     directory.emplace(std::move(opened));
+    directory->set_external_users(!(role.keeps & ~settings.elsewhere() & stores::kUsers));
   }
   const unsigned cores = std::clamp(std::thread::hardware_concurrency(), 1u, 64u);
   Process process(settings, settings.threads > 0 ? static_cast<unsigned>(settings.threads) : cores);

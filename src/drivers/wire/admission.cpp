@@ -223,7 +223,7 @@ std::string_view bearer_of(std::string_view authorization) {
   if (authorization.size() < kBearer.size()) return {};
   for (std::size_t i = 0; i < kBearer.size(); ++i)
     if ((authorization[i] | 0x20) != kBearer[i]) return {};
-  return authorization.substr(kBearer.size());
+  return authorization.substr(std::min(authorization.find_first_not_of(' ', kBearer.size()), authorization.size()));
 }
 
 void log_failure(runtime::LogSink& log, const Failed& failed, const core::Error& error) {

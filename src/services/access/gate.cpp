@@ -6,6 +6,7 @@
 #include "core/key_store.hpp"
 #include "runtime/policies/clock.hpp"
 #include "runtime/text/unicode.hpp"
+#include "services/access/verified_stream.hpp"
 
 namespace flexi::services::access {
 
@@ -54,7 +55,8 @@ Gate::Answer Gate::handle(Request request, CallContext context) {
   // A built-in service is not told who calls, so a token matters to it only as the scope of an idempotency key.
   const bool is_unused = bearer.empty() || request.action == actions::kAuth || (!is_key && !request.id_from_caller && core::find_action(request.action));
   if (is_open && is_unused) return forward(std::move(request), std::move(context));
-  if (const auto identity = is_key ? credentials_.cached(bearer) : nullptr) return authorize(std::move(request), std::move(context), *identity);
+  const bool uses_cache = is_key && request.action != actions::kLogsTail;
+  if (const auto identity = uses_cache ? credentials_.cached(bearer) : nullptr) return authorize(std::move(request), std::move(context), *identity);
   return verify(std::move(request), std::move(context), std::move(bearer), is_open && !is_key);
 }
 
@@ -62,8 +64,14 @@ Gate::Answer Gate::verify(Request request, CallContext context, std::string bear
   // Under another identity, a repeated idempotency key would be another message.
   const bool may_stay_unknown = is_optional && !request.id_from_caller;
   const auto lookup = may_stay_unknown ? context.limited_to(std::min(kOptionalTimeout, context.remaining() / 2)) : context;
-  const auto identity = co_await credentials_.verify(std::move(bearer), lookup);
-  if (identity) co_return co_await authorize(std::move(request), std::move(context), *identity.value());
+  const auto identity = co_await credentials_.verify(bearer, lookup);
+  if (identity) {
+    const bool is_tail = request.action == actions::kLogsTail;
+    auto reply = co_await authorize(std::move(request), std::move(context), *identity.value());
+    if (is_tail && reply && reply.value().events)
+      reply.value().events = std::make_unique<VerifiedStream>(std::move(reply.value().events), credentials_, bearer);
+    co_return reply;
+  }
   if (is_optional && (may_stay_unknown || !core::is_transient(identity.error().kind))) co_return co_await forward(std::move(request), std::move(context));
   if (identity.error().kind == core::ErrorKind::unauthenticated) co_return co_await refuse(request, identity.error());
   co_return identity.error();

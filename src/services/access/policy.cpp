@@ -60,6 +60,7 @@ core::Result<void> Rule::check(std::string_view action, const Identity& identity
 core::Error Rule::anonymous_error(std::string_view action) const {
   if (!administrators) return closed_error(action);
   const std::string name(action);
+  if (users && !named_keys.empty()) return core::unauthenticated(name + " requires a login's token or an API key: Authorization: Bearer <token>");
   if (users) return core::unauthenticated(name + " wants a login's token: Authorization: Bearer <token>");  // clients match on it
   if (keys || !named_keys.empty()) return core::unauthenticated(name + " requires an API key or an administrator's token: Authorization: Bearer <key>");
   return core::unauthenticated(name + " requires an administrator's token: Authorization: Bearer <token>");

@@ -53,7 +53,8 @@ Problems RouteOptions::validate() const {
 }
 
 void describe_callers(runtime::OptionVisitor& v, std::vector<std::string>& callers) {
-  v.field("callers", callers, "Who may call it: anyone, nobody, or any of users, keys, key:NAME and administrators. Empty: the default, which depends on production (docs/deployment/production.md)");
+  v.field("callers", callers, "Who may call it: anyone, nobody, or any of users, keys, key:NAME and administrators. The default depends on production (docs/deployment/production.md)",
+          {.unset = callers.empty()});
 }
 
 void BuiltInOptions::describe(runtime::OptionVisitor& v) {
