@@ -62,7 +62,7 @@ void give_way_once() {
   thread_local bool done = false;
   if (done) return;
   done = true;
-  constexpr int kNice = 10;
+  constexpr int kNice = 5;  // at 10, other programs on a busy machine delay a login past its deadline
   (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::syscall(SYS_gettid)), kNice);
 }
 
