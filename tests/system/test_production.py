@@ -133,6 +133,10 @@ def test_a_reload_changes_the_callers(serve):
         envelope(server.post({}), status)
 
 
+def test_an_empty_variable_opens_nothing(serve):
+    envelope(serve(action(to=ARCHIVE, callers=["nobody"]), FLEXI_ACTIONS_ORDERS_CALLERS="").post({}), 403)
+
+
 def test_what_is_open_is_listed(serve, tmp_path):
     actions = action(hook="open", to=ARCHIVE) + action("secret", protected=True, to=["file:other"])
     listing = "without a credential: log, mail, orders, /hooks/orders (to require keys, set production"

@@ -179,7 +179,7 @@ void Settings::describe(runtime::OptionVisitor& v) {
           {.never_empty = true, .one_of = "auto, yes, no", .audience = runtime::kEveryday});
   v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
   v.field("log_level", log_level, "Lowest severity of the program's own log", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
-  v.field("log_format", log_format, "json prints one object per line, human prints text; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human", .audience = runtime::kEveryday});
+  v.field("log_format", log_format, "json prints one object per line, human prints text; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human"});
   v.field("stop_grace", stop_grace, "Time for running requests to finish at shutdown; Docker kills the process after 10 s", {.least = 0, .most = std::chrono::hours(1)});
   v.group("peers", "Services that run in other processes", peers);
   v.group("tls", "Certificates for HTTP, gRPC and RPC; those in grpc, grpc_client and amqp override them", tls);

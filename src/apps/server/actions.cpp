@@ -51,7 +51,7 @@ ConnectDestination waiting_for_outages(ConnectDestination connect, Buffer buffer
     auto client = connect(url, options);
     const auto endpoint = drivers::Endpoint::parse(url);
     if (!client || !endpoint || is_own_service(url) || (buffer == Buffer::journal && endpoint.value().scheme.starts_with("http"))) return client;
-    client.value() = std::make_unique<OutageClient>(std::move(client).value(), options.retry.attempts > 0);
+    client.value() = std::make_unique<OutageClient>(std::move(client.value()), options.retry.attempts > 0);
     return client;
   };
 }

@@ -273,7 +273,8 @@ class Reader final : public EachField<Reader> {
   template <class Value>
   void set(const Place& place, const auto& given, Value& value, const Field& field) {
     const auto& extra = field.extra;
-    if (is_empty(given) && (!kIsText<Value> || extra.never_empty)) return;
+    const bool is_explicit = extra.unset && std::is_same_v<decltype(given), const toml::node&>;  // `[]` in the file, unlike an empty variable
+    if (is_empty(given) && (!kIsText<Value> || (extra.never_empty && !is_explicit))) return;
     constexpr bool is_time = std::is_same_v<Value, milliseconds>;
     if constexpr (is_time || std::is_same_v<Value, Size>) {
       const auto digits = quantity_text(given);
