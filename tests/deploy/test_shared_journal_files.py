@@ -52,7 +52,8 @@ def test_the_example_flow_is_valid(role, tmp_path):
     output("deploy/make-secrets", tmp_path, "journal")
     settings = {"FLEXI_PROFILE": "container", "FLEXI_CONFIG": str(SHARED / "flows.toml"), "FLEXI_JOURNAL_URL_FILE": str(tmp_path / "journal_url")}
     done = run(BINARY, "check-config", "--role", role, **settings)
-    assert (done.returncode, done.stdout, done.stderr) == (0, "the settings are valid\n", "")
+    notice = "open to other machines without a credential: heartbeat, log, mail (to require keys, set production = true: docs/deployment/production.md)\n"
+    assert (done.returncode, done.stdout, done.stderr) == (0, "the settings are valid\n" + (notice if role == "broker" else ""), "")
 
 
 @pytest.mark.parametrize("target", ["up", "swarm-deploy"])
