@@ -29,6 +29,10 @@ enum EntryFlag : unsigned {
   has_defect = 4096,
   value_is_csv_row = 8192,
   entry_is_copy = 16'384,
+  has_origin = 1 << 15,
+  has_cell_format = 1 << 16,
+  has_input_id = 1 << 17,
+  first_unknown_flag = 1 << 18,
 };
 
 constexpr auto kDigitPairs = [] {
@@ -80,6 +84,9 @@ void Entry::encode(std::string& out) const {
   if (!defect.empty()) flags |= has_defect;
   if (is_csv_row) flags |= value_is_csv_row;
   if (is_copy) flags |= entry_is_copy;
+  if (!origin.empty()) flags |= has_origin;
+  if (!cell_format.empty()) flags |= has_cell_format;
+  if (!input_id.empty()) flags |= has_input_id;
 
   append_varint(out, flags);
   if (flags & has_text_id) append_sized(out, text_id);
@@ -93,6 +100,9 @@ void Entry::encode(std::string& out) const {
   if (flags & has_line) append_varint(out, location.line);
   if (flags & has_file) append_sized(out, location.file);
   if (flags & has_defect) append_sized(out, defect);
+  if (flags & has_origin) append_sized(out, origin.encoded);
+  if (flags & has_cell_format) append_sized(out, cell_format);
+  if (flags & has_input_id) append_sized(out, input_id);
   if (!(flags & has_context)) return;
   for (const auto time : {accepted_at, expires_at}) append_time(out, time);
   for (const auto text : {traceparent, caller, hops}) append_sized(out, text);
@@ -116,6 +126,9 @@ Entry Entry::decode(ByteReader& reader) {
   if (flags & has_line) entry.location.line = reader.varint();
   if (flags & has_file) entry.location.file = reader.sized();
   if (flags & has_defect) entry.defect = reader.sized();
+  if (flags & has_origin) entry.origin.encoded = reader.sized();
+  if (flags & has_cell_format) entry.cell_format = reader.sized();
+  if (flags & has_input_id) entry.input_id = reader.sized();
   if (!(flags & has_context)) return entry;
   for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
   for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();
@@ -125,6 +138,7 @@ Entry Entry::decode(ByteReader& reader) {
 Result<Batch> Batch::parse(std::string bytes) {
   Batch batch;
   for (ByteReader reader(bytes); reader.remaining() > 0;) {
+    if (ByteReader(reader).varint() >= first_unknown_flag) return internal("a batch in the journal is damaged, or was written by a newer release");
     Entry::decode(reader);
     if (reader.failed()) return internal("a batch in the journal is damaged: restore a backup");
     batch.ends_.push_back(bytes.size() - reader.remaining());

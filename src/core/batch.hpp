@@ -10,6 +10,7 @@
 //   key scope                              a string, optional
 //   line                                   an integer, optional
 //   file, defect                           strings, each optional
+//   origin, cell format, input id          strings, each optional; see Journal::has_extended_entries()
 //   accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
@@ -50,6 +51,10 @@ struct Entry {
   Location location{};
   bool is_csv_row = false;
   std::string_view defect{};  ///< Origin::defect
+
+  Headers origin{};                ///< what origin() returns, by lower-case name, except for the part after "query."
+  std::string_view cell_format{};  ///< Origin::cell_format
+  std::string_view input_id{};     ///< the record from which steps, or another action, made this one
 
   Timestamp accepted_at{};  ///< zero: when its batch was appended, and the following fields are empty
   Timestamp expires_at{};   ///< the deadline of a caller that waits for `stored`

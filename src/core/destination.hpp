@@ -29,6 +29,8 @@ struct Outgoing {
   Timestamp accepted_at{};        ///< the same in every attempt
   std::string_view message_id{};  ///< `id` without the action prefix
   std::string_view hops{};        ///< CallContext::hops
+  std::string_view cell_format{};  ///< Origin::cell_format
+  std::string_view target{};       ///< the path, topic or routing key that the address's template gives for this record; empty: it has none
 
   bool stored = false;               ///< set by the destination once it has the record durably, whether from this attempt or an earlier one
   std::unique_ptr<Error> rejection{};  ///< set by reject()
@@ -72,7 +74,7 @@ class Destination {
   /// Connects if necessary and stores the records in order, within kTimeout, marking each as stored or rejected. Unfinished records come again,
   /// so it must not store a record after an unfinished one (of the same key, in a partitioned system). If the outcome was not committed, a
   /// rejected record comes again too, and must not then be mistaken for a stored one.
-  /// @return ok: at least one record is finished, and the others are sent again at once. An Error concerns the destination (connection, login,
+  /// @return ok: at least one record is finished or checkpoint() has changed, and the others are sent again at once. An Error concerns the destination (connection, login,
   ///         permission, missing topic or table): the unfinished records wait. Its `sent` is Sent::maybe if their outcome is unknown
   virtual Result<void> deliver(const Delivery& delivery) = 0;
   /// The largest batch. For a destination that cannot recognise duplicates, this bounds the repeats after a crash.

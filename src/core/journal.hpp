@@ -233,6 +233,8 @@ class Journal {
 
   virtual ~Journal() = default;
 
+  /// Whether entries may have an origin, a cell format or an input id, which 0.2.0 would misread. Once true, it stays so. Does not block.
+  virtual bool has_extended_entries() const { return true; }
   virtual Result<Snapshot> load() = 0;
   /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of it
   virtual Result<void> commit(const Transaction& transaction) = 0;

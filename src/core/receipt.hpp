@@ -37,6 +37,8 @@ struct Receipt {
   std::string trace_id{};    ///< 32 hex digits; empty: not kept there
   std::string hops{};        ///< CallContext::hops; empty: not kept there
   RefusedRecipients refused{};  ///< of a mail that others got
+  std::string input{};                 ///< Entry::input_id
+  std::vector<std::string> outputs{};  ///< the ids that steps or an `action:` destination made of it, while they are retained
 };
 
 constexpr std::string_view to_string(Receipt::State state) {

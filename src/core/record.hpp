@@ -54,6 +54,12 @@ struct Headers {
   Iterator begin() const { return Iterator(encoded); }
   std::default_sentinel_t end() const { return {}; }
   bool empty() const { return encoded.empty(); }
+  /// The value of the first header with exactly this name.
+  std::optional<std::string_view> find(std::string_view name) const {
+    for (const auto& header : *this)
+      if (header.name == name) return header.value;
+    return std::nullopt;
+  }
   friend bool operator==(const Headers&, const Headers&) = default;
 };
 

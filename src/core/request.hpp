@@ -30,6 +30,8 @@ struct Request {
   Timestamp accepted_at{};    ///< when the broker took it; becomes created_at
   Timestamp deliver_at{};     ///< its service gets it no earlier; none: at once
   std::string id_scope{};     ///< for a webhook: the action within which the caller's id is unique; empty: the id is sent as it is
+  std::string origin{};       ///< from a hook: Entry::origin, encoded; carried by no transport
+  std::string target{};       ///< for a webhook: Outgoing::target
 };
 
 }  // namespace flexi::core

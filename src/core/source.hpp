@@ -28,6 +28,12 @@ struct Origin {
   bool is_csv_row = false;  ///< Outgoing::is_csv_row
   /// Why the input at this place is not a valid record. The value is then the input as it was found, and becomes a dead letter.
   std::string_view defect{};
+  /// How the cells of a CSV row are written, as headers named `decimal`, `dates` and `null` (see append_header()). Empty: the defaults.
+  std::string_view cell_format{};
+  // For origin() in expressions. None of these affects the id.
+  std::string_view file{};
+  std::string_view topic{};   ///< also a subject, stream or routing key
+  std::string_view sender{};  ///< the peer's IP address
 };
 
 /// Receives a source's records in batches, and commits them in order.
@@ -86,6 +92,8 @@ class Intake {
   virtual void report_retained(std::uint64_t /*bytes*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
   virtual void report_notice(std::string_view /*text*/) {}
+  /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that is over
+  virtual void report_partial_failure(std::string_view /*reason*/) {}
 };
 
 /// A system that records are read from. It knows its protocol and has no retry loop.
