@@ -13,6 +13,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(FLEXI_QUICK "Compile in a fraction of the time a program that is several times slower, for a first start and for tests" OFF)
 if(FLEXI_QUICK)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -g1")
+  add_link_options(-no-pie)  # the tests start thousands of processes, and each would relocate the whole program
 else()
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 endif()

@@ -45,6 +45,10 @@ struct CustomActionOptions {
   bool protected_is_set = false;  ///< `protected` was given, whether true or false
   std::vector<std::string> callers{};
   bool carries_changes = false;  ///< not a setting: it has a change source, or a source and apply=changes
+  std::vector<std::string> steps{};
+  bool hook_get = false;
+  std::vector<std::string> hook_keep{};     ///< further names of origin() to store
+  std::vector<std::string> origin_names{};  ///< not a setting: what its expressions, and those of the actions that it feeds, pass to origin()
 
   void describe(runtime::OptionVisitor& v);
   void describe_webhooks(runtime::OptionVisitor& v);  ///< the last of these
