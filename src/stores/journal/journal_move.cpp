@@ -4,6 +4,7 @@
 // The table journal_moved marks the embedded journal. It is written before the commit in PostgreSQL, and its `done` after it, so that no crash
 // leaves two journals usable.
 #include "stores/journal/key_index.hpp"
+#include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_pool.hpp"
 #include "stores/journal/postgres_state.hpp"
 #include "stores/journal/sqlite_journal.hpp"
@@ -127,7 +128,7 @@ Result<Snapshot> move_to_shared(drivers::sqlite::Database& database, const Journ
   patient.lease = std::max<std::chrono::milliseconds>(options.lease, std::chrono::seconds(20));
   ConnectionPool pool(std::move(info), patient);
   FLEXI_TRY(pool.begin({}));
-  FLEXI_TRY(const auto target, pool.ask("SELECT (SELECT count(*) FROM flexi_journal_flows), epoch FROM flexi_journal_state", {}));
+  FLEXI_TRY(const auto target, pool.ask("SELECT (SELECT count(*) FROM flexi_journal_flows), " + kEpochColumn + " FROM flexi_journal_state", {}));
   if (found.second == Mark::none || target.bytes(0, 1) != state.epoch) {
     if (found.second == Mark::moved) return core::conflict("this journal has already been moved to another database than " + where);
     if (target.integer(0, 0) > 0) {
@@ -136,6 +137,10 @@ Result<Snapshot> move_to_shared(drivers::sqlite::Database& database, const Journ
                             " already has flows, and two journals cannot be merged: name an empty database, or let this one drain and run "
                             "`flexiconnect journal clear`");
     }
+    // The new epoch ends every current membership, so no member counts.
+    FLEXI_TRY(const bool is_raised, raise_format(pool, ConnectionPool::Lane::work, std::nullopt));
+    if (!is_raised)
+      return core::conflict("the journal in " + where + " has the format of 0.2.0, and its tables are locked or belong to another role: name an empty database");
     FLEXI_TRY(database.write_now([&](Connection& c) { return JournalCopy(c, pool, state).run(); }));
     FLEXI_TRY(write_mark(database, Mark::moving));
     FLEXI_TRY(pool.commit());

@@ -3,8 +3,10 @@
 #include "stores/journal/postgres_journal.hpp"
 
 #include <algorithm>
+#include <atomic>
 
 #include "stores/journal/encoding.hpp"
+#include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_queries.hpp"
 #include "stores/journal/postgres_state.hpp"
 
@@ -17,6 +19,8 @@ using Lane = ConnectionPool::Lane;
 namespace {
 
 constexpr int kSourceKind = 3, kPauseKind = 4;
+constexpr std::chrono::seconds kFormerMemberGrace{30};
+constexpr std::chrono::milliseconds kRaiseInterval{500};
 const std::string kNoBytes = "''::bytea";
 
 core::Error replaced_journal() { return core::unavailable("the journal has been replaced since this process started: restart it"); }
@@ -24,6 +28,8 @@ core::Error replaced_journal() { return core::unavailable("the journal has been 
 class PostgresJournal final : public PostgresQueries {
  public:
   using PostgresQueries::PostgresQueries;
+
+  bool has_extended_entries() const override { return has_extended_entries_; }
 
   Result<Snapshot> load() override {
     FLEXI_TRY(
@@ -91,7 +97,7 @@ class PostgresJournal final : public PostgresQueries {
     const auto sql =
         "WITH clock AS MATERIALIZED (SELECT " + kDatabaseNow + " AS now), own AS (INSERT INTO flexi_journal_nodes AS t SELECT " + id + ", " + p.one(self.name) +
         ", " + p.one(encode_targets(self.configured)) + ", " + p.one(encode_targets(self.offered)) + ", " + p.one(self.report) + ", now, now + " +
-        p.one(lease.count() * 1000) +
+        p.one(lease.count() * 1000) + ", " + kFirstNodeVersion +
         " FROM clock ON CONFLICT (id) DO UPDATE SET version = t.version + ((t.configured, t.offered) <> (EXCLUDED.configured, EXCLUDED.offered))::int,"
         " (configured, offered, report, seen_at, expires_at) = (EXCLUDED.configured, EXCLUDED.offered, EXCLUDED.report, EXCLUDED.seen_at, EXCLUDED.expires_at)"
         " RETURNING t.*), gone AS (DELETE FROM flexi_journal_nodes WHERE " +
@@ -99,6 +105,9 @@ class PostgresJournal final : public PostgresQueries {
         " AND id NOT IN (SELECT id FROM gone) UNION ALL SELECT 2, ARRAY[endpoint, slot, token, retries, (server <> " + kServerStart +
         ")::int], node, '', '', '', '' FROM flexi_journal_leases";
     FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
+    if (stored_format_ < kSharedFormat && lease.count() > 0) {
+      FLEXI_TRY(try_raising_format());
+    }
     core::Members members;
     for (int i = 0; i < rows.size(); ++i) {
       Fields f(rows, i);
@@ -121,7 +130,7 @@ class PostgresJournal final : public PostgresQueries {
     const auto sql =
         "WITH given AS (SELECT * FROM " + given + " g(endpoint, slot, node, token)) INSERT INTO flexi_journal_leases AS t SELECT endpoint, slot, node, " +
         kDatabaseNow + ", " + kServerStart +
-        " FROM given ORDER BY endpoint, slot ON CONFLICT (endpoint, slot) DO UPDATE SET node = EXCLUDED.node, server = EXCLUDED.server,"
+        ", 0 FROM given ORDER BY endpoint, slot ON CONFLICT (endpoint, slot) DO UPDATE SET node = EXCLUDED.node, server = EXCLUDED.server,"
         " token = greatest(t.token + 1, EXCLUDED.token) WHERE (t.endpoint, t.slot, t.token) IN (SELECT endpoint, slot, token FROM given) AND (t.node = " +
         p.one(self) + " OR NOT EXISTS (SELECT FROM flexi_journal_nodes n WHERE n.id = t.node AND expires_at > " + kDatabaseNow +
         ")) RETURNING endpoint, slot, node, token, retries";
@@ -137,8 +146,26 @@ class PostgresJournal final : public PostgresQueries {
   };
 
   static std::string state_query(const std::string& flows, const std::string& cursors, const std::string& membership = kNoBytes) {
-    return "SELECT 0, ARRAY[" + kServerStart + ", configuration], epoch, " + membership + ", " + kNoBytes + " FROM flexi_journal_state UNION ALL SELECT " +
-           kFlowColumns + " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns + " FROM flexi_journal_cursors WHERE " + cursors;
+    return "SELECT 0, ARRAY[" + kServerStart + ", configuration, format], " + kEpochColumn + ", " + membership + ", " + kNoBytes +
+           " FROM flexi_journal_state UNION ALL SELECT " + kFlowColumns + " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns +
+           " FROM flexi_journal_cursors WHERE " + cursors;
+  }
+
+  Result<void> try_raising_format() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_raise_.load()) return core::ok();
+    next_raise_ = now + kRaiseInterval;
+    // A member that expires while this process runs may share an outage with it, so it counts until a heartbeat forgets it.
+    const auto grace = std::chrono::ceil<std::chrono::milliseconds>(now - opened_at_ + kFormerMemberGrace);
+    // If a failover has undone the step, extended entries are being written already.
+    FLEXI_TRY(const bool is_raised, raise_format(pool(), Lane::heartbeat, has_extended_entries_ ? std::nullopt : std::optional(grace)));
+    if (is_raised) note_format(kSharedFormat);
+    return core::ok();
+  }
+
+  void note_format(std::int64_t format) {
+    stored_format_ = format;
+    if (format >= kSharedFormat) has_extended_entries_ = true;
   }
 
   Result<Snapshot> apply(const core::Transaction& transaction) {
@@ -190,12 +217,17 @@ class PostgresJournal final : public PostgresQueries {
       else state.cursors.push_back(cursor_of(n, f));
     }
     if (answer.numbers.size() < 2 || (!state.epoch.empty() && state.epoch != pool().epoch())) return replaced_journal();
+    if (answer.numbers.size() > 2) note_format(answer.numbers[2]);
     const auto generation = generation_of(answer.numbers[0]);
     for (auto& row : state.flows) row.version += generation;
     for (auto& row : state.cursors) row.version += generation;
     return answer;
   }
 
+  const std::chrono::steady_clock::time_point opened_at_ = std::chrono::steady_clock::now();
+  std::atomic<std::chrono::steady_clock::time_point> next_raise_ = opened_at_;
+  std::atomic<std::int64_t> stored_format_ = 0;  ///< as last read
+  std::atomic<bool> has_extended_entries_ = false;
   std::mutex servers_mutex_;
   std::vector<std::int64_t> servers_;  ///< their start times, in the order in which they answered
   std::mutex poll_mutex_;              ///< the next two members

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shared journal's tables, format 1. They mirror those of schema.cpp, and are created in the role's default schema.
+// The shared journal's tables, format 2 (see postgres_format.hpp). They mirror those of schema.cpp, and are created in the role's default schema.
 //
 // Invariants
 //   - A flow's batches, keys and held rows are written under its advisory lock. Offsets are therefore committed in order, and no reader can
@@ -7,6 +7,7 @@
 //   - A transaction of the journal is one statement, whose parts all depend on its fences.
 //   - A fence holds only on the server instance that granted its lease.
 // Recovery: there is none. After an unknown outcome, the pipeline acquires its lease again, which waits for the statement in doubt.
+#include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_pool.hpp"
 
 namespace flexi::stores::journal {
@@ -15,7 +16,6 @@ using core::Result;
 
 namespace {
 
-constexpr std::int64_t kSharedFormat = 1;
 constexpr std::chrono::milliseconds kSchemaTimeout{20'000};
 
 // Rows that change with every commit have room for heap-only updates. Batches are already compressed, and are vacuumed early, so that their space is reused.
@@ -24,7 +24,7 @@ DO $$ BEGIN
 PERFORM pg_advisory_xact_lock(hashtext('flexi_journal_state'));
 IF EXISTS (SELECT FROM pg_class WHERE relname = 'flexi_journal_state' AND pg_table_is_visible(oid)) THEN RETURN; END IF;
 CREATE TABLE flexi_journal_state(one boolean PRIMARY KEY CHECK (one), format bigint NOT NULL, epoch bytea NOT NULL, configuration bigint NOT NULL);
-INSERT INTO flexi_journal_state VALUES (true, 1, convert_to(lpad(to_hex((random() * 2147483647)::int), 8, '0') || lpad(to_hex((random() * 2147483647)::int), 8, '0'), 'UTF8'), 0);
+INSERT INTO flexi_journal_state VALUES (true, 2, convert_to(lpad(to_hex((random() * 2147483647)::int), 8, '0') || lpad(to_hex((random() * 2147483647)::int), 8, '0'), 'UTF8'), 0);
 CREATE TABLE flexi_journal_flows(
   id bigint PRIMARY KEY, action bytea NOT NULL, first_action bytea NOT NULL, end_offset bigint NOT NULL, bytes bigint NOT NULL,
   version bigint NOT NULL DEFAULT 1) WITH (fillfactor = 30);
@@ -66,16 +66,16 @@ CREATE INDEX ON flexi_journal_attempts(id, cursor, number);
 CREATE INDEX ON flexi_journal_attempts(flow, at);
 CREATE TABLE flexi_journal_nodes(
   id bytea PRIMARY KEY, name bytea NOT NULL, configured bytea NOT NULL, offered bytea NOT NULL, report bytea NOT NULL, seen_at bigint NOT NULL,
-  expires_at bigint NOT NULL, version bigint NOT NULL DEFAULT 1) WITH (fillfactor = 30);
+  expires_at bigint NOT NULL, version bigint NOT NULL DEFAULT 1 CONSTRAINT requires_format_2 CHECK (version >= 8589934592)) WITH (fillfactor = 30);
 CREATE TABLE flexi_journal_leases(
-  endpoint bigint, slot bigint, node bytea NOT NULL, token bigint NOT NULL, server bigint NOT NULL, retries bigint NOT NULL DEFAULT 0,
+  endpoint bigint, slot bigint, node bytea NOT NULL, token bigint NOT NULL, server bigint NOT NULL, retries bigint NOT NULL,
   PRIMARY KEY (endpoint, slot));
 END $$)";
 
 }  // namespace
 
 Result<std::string> ensure_schema(pg::BlockingConnection& connection) {
-  const std::string select = "SELECT format, epoch FROM flexi_journal_state";
+  const std::string select = "SELECT format, " + kEpochColumn + " FROM flexi_journal_state";
   auto state = connection.ask(select, {}, kSchemaTimeout);
   if (!state && connection.state() == "42P01") {
     FLEXI_TRY(connection.run(std::string("BEGIN ISOLATION LEVEL READ COMMITTED;") + kCreateTables + "; COMMIT", kSchemaTimeout));

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "stores/journal/encoding.hpp"
+#include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_state.hpp"
 
 namespace flexi::stores::journal {
@@ -58,7 +59,7 @@ class CommitBuilder {
   /// Leases are locked before any other row, so that a revocation and a fenced commit cannot deadlock.
   void add_guard(std::string_view epoch) {
     const auto& t = transaction_;
-    sql_ = "WITH guard AS MATERIALIZED (SELECT CASE WHEN epoch <> " + p_.one(epoch) + " THEN 1";
+    sql_ = "WITH guard AS MATERIALIZED (SELECT CASE WHEN " + kEpochColumn + " <> " + p_.one(epoch) + " THEN 1";
     if (!t.fences.empty())
       sql_ += " WHEN (SELECT count(*) FROM (SELECT FROM flexi_journal_leases JOIN " +
               p_.table(t.fences, [](auto& row) { return std::tuple(row.endpoint, row.slot, row.token); }) +

@@ -50,7 +50,9 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
     status INTEGER NOT NULL, reason TEXT NOT NULL, body BLOB NOT NULL);
   CREATE INDEX journal_attempts_by_id ON journal_attempts(id, cursor, number);
   CREATE INDEX journal_attempts_by_time ON journal_attempts(flow, at);
-)"}};
+)"},
+                                                      // Entries may have an origin, a cell format and an input id, which 0.2.0 would misread.
+                                                      {3, "SELECT 1"}};
 
 }  // namespace
 

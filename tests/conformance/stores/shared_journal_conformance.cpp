@@ -89,7 +89,7 @@ TEST_F(SharedJournalConformance, APollReturnsWhatHasChangedAndARowIsReleasedOnce
 }
 
 TEST_F(SharedJournalConformance, AReplacedJournalOrALaterFormatIsRefused) {
-  database->run("UPDATE flexi_journal_state SET epoch = 'other', format = 2");
+  database->run("UPDATE flexi_journal_state SET epoch = 'other', format = 3");
   EXPECT_NE(one->commit({}).error().message.find("restart"), std::string::npos);
   EXPECT_NE(two->load().error().message.find("later release"), std::string::npos);
 }
