@@ -345,6 +345,36 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /hooks/{action}:
+    get:
+      tags: [webhooks]
+      operationId: hookQuery
+      summary: Receive a query as a message of an action that has `hook_get`
+      description: |
+        The query's fields, except credentials, become a JSON object of strings. The response is sent once the message is queued, and is not cacheable. HEAD stores nothing.
+      parameters:
+        - name: action
+          in: path
+          required: true
+          schema: {type: string}
+          example: readings
+        - $ref: "#/components/parameters/MessageKey"
+      responses:
+        "200":
+          description: Queued. The body is empty
+          headers:
+            X-Flexi-Id: {$ref: "#/components/headers/Id"}
+          content:
+            text/plain:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "405":
+          description: The action does not have `hook_get`
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Envelope"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/DeadlineExceeded"}
     post:
       tags: [webhooks]
       operationId: hook

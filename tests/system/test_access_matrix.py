@@ -32,7 +32,7 @@ CUSTOM = {
     "closed": {"callers": ["nobody"]},
 }
 PROBES = {"GET /ping", "GET /healthz", "GET /readyz"}
-BY_ACTION = {"POST /handle", "POST /actions/{action}", "POST /hooks/{action}", "POST /hooks/signed"}
+BY_ACTION = {"POST /handle", "POST /actions/{action}", "POST /hooks/{action}", "GET /hooks/{action}", "POST /hooks/signed"}
 REFUSED = {"unauthenticated", "permission_denied"}
 
 ADMINISTRATORS, KEYS = {"admin token", "admin login"}, {"shop", "billing"}

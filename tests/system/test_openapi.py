@@ -15,7 +15,7 @@ OPERATIONS = [(method, path) for path, item in DOCUMENT["paths"].items() for met
 RESOLVER = jsonschema.RefResolver.from_schema(DOCUMENT)
 
 # A route that is missing here and in the document would be nobody's.
-ROUTES = {"post /", "get /", "post /handle", "post /log-gRPC", "post /authenticate", "post /log", "post /send", "post /actions/{action}", "post /hooks/{action}", "get /logs", "get /logs/{id}", "get /logs/count", "get /logs/tail", "get /receipts/{id}", "get /ledger",
+ROUTES = {"post /", "get /", "post /handle", "post /log-gRPC", "post /authenticate", "post /log", "post /send", "post /actions/{action}", "post /hooks/{action}", "get /hooks/{action}", "get /logs", "get /logs/{id}", "get /logs/count", "get /logs/tail", "get /receipts/{id}", "get /ledger",
           "get /mails", "get /mails/{id}", "delete /mails/{id}", "post /mails/{id}/release", "get /users", "post /users", "get /users/{id}", "put /users/{id}", "delete /users/{id}",
           "post /users/{id}/password", "get /me", "post /me/password", "get /keys", "post /keys", "delete /keys/{name}", "get /dlq", "get /dlq/{id}",
           "get /backlogs", "post /backlogs/reassign", "post /backlogs/discard", "get /sources", "post /sources/resume", "post /sources/reset", "get /dlq/groups",
@@ -118,7 +118,7 @@ def test_every_operation_answers_as_documented(http, existing, method, path):
     elif path == "/receipts/{id}":
         assert set(statuses) == {200}  # an id that nobody knows is `unknown`
     elif path == "/hooks/{action}":
-        assert set(statuses) == {404}  # nobody sends webhooks here; test_webhooks.py has those that do
+        assert set(statuses) == {404 if method == "post" else 405}  # nobody sends webhooks here; test_webhooks.py has those that do
     elif path.startswith(("/backlogs/", "/sources/", "/flows/messages/")) or (method == "post" and path.startswith("/flows/")):
         assert set(statuses) == {404}  # there are no flows here; test_flow_administration.py and test_flow_operations.py check the other answers
     elif "{id}" in path and method != "delete" and "release" not in path and "replay" not in path:

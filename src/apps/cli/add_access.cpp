@@ -45,8 +45,10 @@ int print_access(const Settings& settings, bool with_routes, bool as_json) {
   const auto policy = policy_of(settings, settings.actions);
   std::vector<AccessRow> rows;
   for (const auto& [name, rule] : policy.rules) rows.push_back({.action = name, .callers = rule.words()});
-  for (const auto& [name, action] : settings.actions)
+  for (const auto& [name, action] : settings.actions) {
     if (!action.hook.empty()) rows.push_back({.route = "POST /hooks/" + name, .action = name, .callers = {action.hook == "open" ? "anyone" : "signed"}});
+    if (action.hook_get) rows.push_back({.route = "GET /hooks/" + name, .action = name, .callers = {"anyone"}});
+  }
   if (with_routes)
     for (const auto& route : transports::http::all_routes())
       rows.push_back({.route = std::string(method_name(route.method)).append(" ").append(route.pattern),

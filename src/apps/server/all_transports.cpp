@@ -117,7 +117,16 @@ Result<void> AllTransports::take_hooks(const services::broker::CustomActions& ac
   for (auto& [name, action] : actions) {
     const auto& hmac = action.hook_hmac;
     const http::HmacScheme scheme{hmac.header, hmac.prefix, hmac.id_header, hmac.algorithm, hmac.encoding};
-    if (!action.hook.empty()) all.push_back({name, action.hook, action.hook_secret_file, scheme, static_cast<std::size_t>(action.hook_max_body_bytes)});
+    if (action.hook.empty()) continue;
+    auto origin_names = action.origin_names;
+    origin_names.insert(origin_names.end(), action.hook_keep.begin(), action.hook_keep.end());
+    all.push_back({.action = name,
+                   .kind = action.hook,
+                   .secret_file = action.hook_secret_file,
+                   .hmac = scheme,
+                   .max_body_bytes = static_cast<std::size_t>(action.hook_max_body_bytes),
+                   .accepts_get = action.hook_get,
+                   .origin_names = std::move(origin_names)});
   }
   return hooks_->replace(all);
 }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "runtime/net/address.hpp"
+#include "runtime/net/origin_names.hpp"
 
 namespace flexi::services::broker {
 
@@ -109,6 +110,24 @@ void check_webhooks(Problems& problems, const std::string& name, CustomActionOpt
   if (!action.hook.empty() && contains(vias_of(action.route.forbidden), Via::amqp)) problems.push_back({name + ".hook", "requires the queue, but amqp is forbidden"});
 }
 
+void check_hook_origin(Problems& problems, const std::string& name, const CustomActionOptions& action) {
+  namespace net = runtime::net;
+  if (action.hook_get && action.hook != "open") problems.push_back({name + ".hook_get", "requires hook = \"open\", because no signature covers a query"});
+  if (!action.hook_keep.empty() && (action.hook.empty() || action.to.empty())) problems.push_back({name + ".hook_keep", "requires hook and to"});
+  if (action.hook.empty()) return;
+  const auto signature = net::normalized_origin_name(std::string(net::kHeaderOrigin) + action.hook_hmac.header);
+  const auto is_credential = [&signature](const std::string& field) { return net::is_credential_origin(field) || field == signature; };
+  for (const auto& given : action.hook_keep) {
+    const auto field = net::normalized_origin_name(given);
+    const auto has_prefix = [&field](std::string_view prefix) { return field.starts_with(prefix) && field != prefix; };
+    if (field != net::kSenderOrigin && !has_prefix(net::kQueryOrigin) && !has_prefix(net::kHeaderOrigin))
+      problems.push_back({name + ".hook_keep", "\"" + given + "\" must be sender, query.NAME or header.NAME"});
+    else if (is_credential(field)) problems.push_back({name + ".hook_keep", "\"" + given + "\" is a credential, which is never stored: remove it"});
+  }
+  for (const auto& field : action.origin_names)
+    if (is_credential(field)) problems.push_back({name + ".hook", "never stores credentials: remove origin('" + field + "') from the expressions"});
+}
+
 }  // namespace
 
 core::Result<ActionTarget> parse_action_target(std::string_view url) {
@@ -164,6 +183,8 @@ void CustomActionOptions::describe_webhooks(runtime::OptionVisitor& v) {
   v.field("hook_secret_file", hook_secret_file, "File with the secret that incoming webhooks are signed with; two lines during a rotation");
   v.field("hook_max_body_bytes", hook_max_body_bytes, "Largest body of a webhook; 0: http.max_body_bytes and broker.max_payload_bytes apply",
           {.least = 1024, .most = 64 << 20, .or_zero = true});
+  v.field("hook_get", hook_get, "An open hook also accepts GET, whose query becomes the message: a JSON object of strings");
+  v.field("hook_keep", hook_keep, "What a hook stores for origin() in addition to what expressions read: sender, query.NAME or header.NAME");
   v.group("hook_hmac", "How a sender with hook = hmac signs the body", hook_hmac);
 }
 
@@ -184,6 +205,7 @@ Problems validate(const CustomActions& actions) {
     if (auto wrong = wrong_name(name); !wrong.empty()) problems.push_back({name, wrong});
     check_targets(problems, name, action);
     check_webhooks(problems, name, action);
+    check_hook_origin(problems, name, action);
     check_journal(problems, name, action);
     runtime::append_problems(problems, name, action.route.validate());
     runtime::append_problems(problems, name + ".retry", action.retry.validate());

@@ -28,6 +28,14 @@ Answer answer_hit(std::string_view body) {
   return answer;
 }
 
+/// Source: RFC 9110 section 5.3
+std::optional<std::string> joined_header(const Head& head, std::string_view name) {
+  std::optional<std::string> joined;
+  for (auto [line, end] = head.fields->equal_range({name.data(), name.size()}); line != end; ++line)
+    (joined ? joined->append(", ") : joined.emplace()).append(line->value().data(), line->value().size());
+  return joined;
+}
+
 }  // namespace
 
 Dispatcher::Dispatcher(const HttpServerOptions& options, Ingress ingress, Site site, std::string own_host)
@@ -47,7 +55,12 @@ core::Handler* Dispatcher::handler_of(Target target) const {
 
 bool Dispatcher::is_served(const Route& route) const { return is_probe(route.target) || handler_of(route.target); }
 
+bool Dispatcher::is_post_only_hook(const RouteMatch& match) const {
+  return match.route && match.route->target == Target::hook && !(hooks_ && hooks_->accepts_get(match.value));
+}
+
 std::string Dispatcher::methods_of(std::string_view path) const {
+  if (is_post_only_hook(find_route(Method::post, path))) return "POST, OPTIONS";
   auto allowed = path == "*" ? "GET, HEAD, POST, PUT, DELETE, OPTIONS" : allowed_methods(path);
   if (files_.contains(path) && allowed.find("GET") == allowed.npos) allowed = allowed.empty() ? "GET, HEAD, OPTIONS" : "GET, HEAD, " + allowed;
   return allowed;
@@ -58,7 +71,8 @@ Plan Dispatcher::plan(const Head& head, std::string_view body, const boost::asio
   if (head.method == Method::options) plan.answer = options_answer(codec_.rules(), head, methods_of(head.path));
   else if (head.method == Method::get || head.method == Method::head) plan.answer = files_.answer(head);
   if (plan.answer) return plan;
-  const auto match = find_route(head.method, head.path);
+  auto match = find_route(head.method, head.path);
+  if (head.method != Method::post && is_post_only_hook(match)) match = {};
   if (!match.route || !is_served(*match.route)) {
     refuse_path(plan, head, match.route);
     return plan;
@@ -74,10 +88,11 @@ Plan Dispatcher::plan(const Head& head, std::string_view body, const boost::asio
   if (is_probe(plan.target)) {
     plan.answer = probe(plan.target);
   } else if (plan.target == Target::hook) {
-    if (auto understood = plan_hook(plan, head, match, body); !understood) {
+    if (auto understood = plan_hook(plan, head, match, body, asker); !understood) {
       if (hooks_) hooks_->report_refusal(match.value, understood.error());
       plan.answer = error_answer(understood.error(), status_of(understood.error().kind));
     }
+    if (plan.answer) plan.answer->header("Cache-Control", "no-store");
   } else if (plan.target == Target::hit && body.empty() && !ingress_.production) {
     plan.answer = answer_hit(body);
   } else if (!takes_any_type(plan.target) && !is_json_type(head.content_type) && (plan.target == Target::action || !body.empty())) {
@@ -133,13 +148,21 @@ core::Result<void> Dispatcher::plan_call(Plan& plan, const Head& head, const Rou
 }
 
 /// The body's raw bytes are what was signed.
-core::Result<void> Dispatcher::plan_hook(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body) const {
+core::Result<void> Dispatcher::plan_hook(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const {
   if (!hooks_) return core::not_found("there is nothing at this path");
   const auto header = [&head](std::string_view name) {
     const auto value = (*head.fields)[{name.data(), name.size()}];
     return std::string_view(value.data(), value.size());
   };
-  FLEXI_TRY(auto call, hooks_->read(match.value, header, body, std::time(nullptr)));
+  const HookRequest request{.is_get = head.method == Method::get,
+                            .query = head.query,
+                            .sender = [&] { return client_address(codec_.trusted_proxies(), asker.peer, head.forwarded_for); },
+                            .joined_header = [&head](std::string_view name) { return joined_header(head, name); }};
+  Hooks::Call call{.answer = ""};  // HEAD stores nothing
+  if (head.method != Method::head) {
+    FLEXI_TRY(call, hooks_->read(match.value, header, body, std::time(nullptr), request));
+  }
+  if (!call.warning.empty()) ingress_.process.log.warning(call.warning, {{"action", match.value}});
   if (call.answer) {
     plan.answer.emplace();
     plan.answer->content_type = kTextType;
@@ -159,11 +182,13 @@ core::Result<void> Dispatcher::plan_hook(Plan& plan, const Head& head, const Rou
 }
 
 Answer Dispatcher::finish(const Plan& plan, const core::Result<core::Reply>& result) const {
-  // A conflict is with itself: it became a dead letter, and an operator has it.
-  if (plan.target != Target::hook || (!result && result.error().kind != core::ErrorKind::conflict)) return codec_.answer(plan, result);
+  if (plan.target != Target::hook) return codec_.answer(plan, result);
   Answer answer;  // without a body: Slack would show it to its users
   answer.content_type = kTextType;
   answer.header("X-Flexi-Id", plan.id.str());
+  // A conflict is with itself: it became a dead letter, and an operator has it.
+  if (!result && result.error().kind != core::ErrorKind::conflict) answer = codec_.answer(plan, result);
+  answer.header("Cache-Control", "no-store");
   return answer;
 }
 

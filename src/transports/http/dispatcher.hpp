@@ -23,12 +23,13 @@ class Dispatcher {
 
  private:
   std::string methods_of(std::string_view path) const;
+  bool is_post_only_hook(const RouteMatch& match) const;
   bool is_served(const Route& route) const;
   core::Handler* handler_of(Target target) const;
   void refuse_path(Plan& plan, const Head& head, bool known_method) const;
   Answer probe(Target target) const;
   core::Result<void> plan_call(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const;
-  core::Result<void> plan_hook(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body) const;
+  core::Result<void> plan_hook(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const;
   void complete_refusal(Answer& answer, const Head& head) const;
 
   const Ingress ingress_;

@@ -4,9 +4,11 @@
 #include <algorithm>
 
 #include "drivers/wire/content.hpp"
+#include "runtime/net/origin_names.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
 #include "transports/driver_names.hpp"
+#include "transports/http/hook_origin.hpp"
 
 namespace flexi::transports::http {
 
@@ -65,12 +67,23 @@ std::string signature_of(HookKind kind, const HeaderOf& header) {
   return kind == HookKind::stripe && first != list.npos ? std::string(list.substr(first, list.find(',', first) - first)) : std::string();
 }
 
+/// Requests with one delivery id and different stored query fields are different messages.
+std::string id_with_query(const std::string& id, const std::string& query) {
+  const auto suffix = "-" + std::to_string(runtime::name_hash(id + query));
+  return id.substr(0, core::MessageId::kMaxBytes - suffix.size()) + suffix;
+}
+
 }  // namespace
 
 Result<Hooks::Hook> Hooks::make(const HookOptions& options) {
   const auto kind = std::find_if(std::begin(kKinds), std::end(kKinds), [&options](auto& known) { return known.first == options.kind; });
   if (kind == std::end(kKinds)) return core::invalid_argument("nobody signs as \"" + options.kind + "\"");
   Hook hook{.kind = kind->second, .hmac = options.hmac, .max_body_bytes = options.max_body_bytes};
+  hook.accepts_get = options.accepts_get && hook.kind == HookKind::open;
+  for (const auto& given : options.origin_names) {
+    auto name = runtime::net::normalized_origin_name(given);
+    if (std::ranges::count(hook.origin_names, name) == 0) hook.origin_names.push_back(std::move(name));
+  }
   if (hook.kind != HookKind::open) {
     FLEXI_TRY(hook.secrets, Secrets::open(options.secret_file, hook.kind == HookKind::standard ? Secrets::Form::standard : Secrets::Form::text));
   }
@@ -100,19 +113,25 @@ std::size_t Hooks::max_body_bytes(std::string_view action) const {
   return found == all_->end() ? 0 : found->second.max_body_bytes;
 }
 
+bool Hooks::accepts_get(std::string_view action) const {
+  std::lock_guard lock(mutex_);
+  const auto found = all_->find(action);
+  return found != all_->end() && found->second.accepts_get;
+}
+
 void Hooks::report_refusal(std::string_view action, core::Error error) const {
   if (std::lock_guard lock(mutex_); !on_refusal_ || !all_->contains(action)) return;
   error.message.insert(0, "webhook: ");
   on_refusal_(action, error);
 }
 
-Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now) const {
+Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now, const HookRequest& request) const {
   const auto all = [this] {
     std::lock_guard lock(mutex_);
     return all_;
   }();
   const auto found = all->find(action);
-  if (found == all->end()) return core::not_found("there is nothing at this path");
+  if (found == all->end() || (request.is_get && !found->second.accepts_get)) return core::not_found("there is nothing at this path");
   const auto& hook = found->second;
   Call call;
   if (hook.secrets) {
@@ -125,6 +144,8 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
     call.answer = texts.at("challenge");
     return call;
   }
+  if (request.is_get && !body.empty()) return core::invalid_argument("a GET must have no body: use POST");
+  FLEXI_TRY(auto query, read_hook_query(request, hook.origin_names));
   auto delivery = delivery_of(hook.kind, hook.hmac, header, texts);
   // Nothing says that a configured header is unique, so another body under the same value is another message.
   if (hook.kind == HookKind::hmac && !delivery.id.empty()) delivery.id += "-" + std::to_string(runtime::name_hash(body));
@@ -133,11 +154,16 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
     if (hook.kind == HookKind::github) return core::invalid_argument("the header X-GitHub-Delivery is missing");
     call.request.id = core::MessageId::generate();
   } else {
+    if (const auto& stored = request.is_get ? query.message : query.origin; !stored.empty()) delivery.id = id_with_query(delivery.id, stored);
     FLEXI_TRY(call.request.id, core::MessageId::from_key(delivery.id, {}, "the delivery's id"));
   }
   Content content{.bytes = std::string(body), .type = std::string(header("Content-Type")), .key = std::string(header("X-Flexi-Key"))};
   if (!delivery.event.empty()) content.headers.emplace_back(kEvent, std::move(delivery.event));
   if (const auto encoding = header("Content-Encoding"); !encoding.empty()) content.headers.emplace_back("content-encoding", encoding);
+  if (request.is_get) content = {.bytes = std::move(query.message), .key = std::move(content.key)};
+  if (!query.warning.empty() && !hook.has_warned->exchange(true)) call.warning = std::move(query.warning);
+  call.request.origin = std::move(query.origin);
+  append_hook_origin(call.request.origin, request, hook.origin_names);
   call.request.action = action;
   call.request.payload = payload_of(content);
   call.request.via = core::Via::amqp;  // our own queue: the sender waits for nobody else

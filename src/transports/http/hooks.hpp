@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,6 +23,17 @@ struct HookOptions {
   std::string secret_file{};  ///< with the secret that the sender signs with; none for "open"
   HmacScheme hmac{};
   std::size_t max_body_bytes = 0;  ///< 0: the server's limit
+  bool accepts_get = false;
+  std::vector<std::string> origin_names{};  ///< what to store for origin()
+};
+
+/// The parts of a request that no signature covers.
+struct HookRequest {
+  bool is_get = false;
+  std::string_view query{};  ///< still percent-encoded
+  std::function<std::string()> sender{};
+  /// All lines of a header, joined by commas; none if the request has none.
+  std::function<std::optional<std::string>(std::string_view name)> joined_header{};
 };
 
 /// `POST /hooks/<action>`: checks who sends, and makes a message of what came, whatever bytes that are.
@@ -33,6 +45,7 @@ class Hooks {
     core::Request request{};
     std::string caller{};                  ///< as CallContext::caller: who signed is no stranger
     std::optional<std::string> answer{};  ///< set: that is all that is wanted of us
+    std::string warning{};                ///< for the log; set once per action and configuration
   };
 
   /// @return why the file with the secret can't be used
@@ -42,7 +55,8 @@ class Hooks {
   core::Result<void> replace(const std::vector<HookOptions>& all);
 
   /// @return not_found where the action takes none; unauthenticated where the signature is wrong: nothing of the body has been read then
-  core::Result<Call> read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now) const;
+  core::Result<Call> read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now, const HookRequest& request = {}) const;
+  bool accepts_get(std::string_view action) const;
   /// 0: it has no limit of its own.
   std::size_t max_body_bytes(std::string_view action) const;
 
@@ -58,6 +72,9 @@ class Hooks {
     std::shared_ptr<const Secrets> secrets{};  ///< null: nobody signs
     HmacScheme hmac{};
     std::size_t max_body_bytes = 0;
+    bool accepts_get = false;
+    std::vector<std::string> origin_names{};
+    std::unique_ptr<std::atomic<bool>> has_warned = std::make_unique<std::atomic<bool>>();
   };
   using All = std::map<std::string, Hook, std::less<>>;
   static core::Result<Hook> make(const HookOptions& options);

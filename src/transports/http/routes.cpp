@@ -22,6 +22,7 @@ constexpr Route kRoutes[] = {
     {Method::post, "/log-gRPC", Target::log_grpc, actions::kLog},
     {Method::post, "/actions/{action}", Target::action, ""},
     {Method::post, "/hooks/{action}", Target::hook, ""},
+    {Method::get, "/hooks/{action}", Target::hook, ""},
     {Method::get, "/logs", Target::administer, actions::kLogsList},
     {Method::get, "/logs/{id}", Target::administer, actions::kLogsGet},
     {Method::get, "/logs/count", Target::administer, actions::kLogsCount},

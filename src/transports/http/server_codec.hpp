@@ -41,6 +41,7 @@ class ServerCodec {
   Answer answer(const Plan& plan, const core::Result<core::Reply>& result) const;
 
   const AdminRules& rules() const { return rules_; }
+  const std::vector<Network>& trusted_proxies() const { return trusted_proxies_; }
   /// Nobody is asked: a login's token does not do.
   core::Result<void> check_administrator(const Asker& asker) const;
   /// As drivers::wire::id_of_refused.
