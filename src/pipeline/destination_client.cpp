@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "drivers/wire/content.hpp"
+#include "pipeline/cell_hop.hpp"
 #include "runtime/async/completion.hpp"
 
 namespace flexi::pipeline {
@@ -32,6 +33,7 @@ class DestinationClient final : public core::Client {
     request.payload = core::Json{};
     auto id = id_of(request);
     Call call{.id = std::move(id), .request = std::move(request), .content = std::move(content), .hops = std::move(context.hops)};
+    call.cells = CellHop::take_from(call.hops);
     auto start = [this, &call](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
       call.completion = std::move(completion);
       enqueue(std::move(call));
@@ -54,6 +56,7 @@ class DestinationClient final : public core::Client {
     core::Request request;  ///< without its payload
     drivers::wire::Content content;
     std::string hops;
+    CellHop cells{};
     std::string header_buffer{};
     std::shared_ptr<runtime::Completion<core::Reply>> completion{};
   };
@@ -141,9 +144,11 @@ class DestinationClient final : public core::Client {
                          .id = call.id,
                          .by_id = true,
                          .id_from_caller = call.request.id_from_caller,
+                         .is_csv_row = call.cells.is_csv_row,
                          .accepted_at = call.request.accepted_at,
                          .message_id = call.request.id.str(),
-                         .hops = call.hops});
+                         .hops = call.hops,
+                         .cell_format = call.cells.cell_format});
     }
     return records;
   }

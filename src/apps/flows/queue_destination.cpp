@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "drivers/wire/content.hpp"
+#include "pipeline/cell_hop.hpp"
 #include "runtime/async/task_scope.hpp"
 
 namespace flexi::apps {
@@ -41,6 +42,7 @@ class QueueDestination final : public core::Destination {
   struct Publication {
     core::Outgoing* record;
     core::Request request;
+    std::string hops;
   };
   struct Window {
     core::Handler& target;
@@ -54,20 +56,21 @@ class QueueDestination final : public core::Destination {
     return records.first(count);
   }
 
-  core::Result<core::Request> request_of(const core::Outgoing& record) const {
+  core::Result<Publication> publication_of(core::Outgoing& record) const {
     core::Request request{
         .action = label_, .via = core::Via::amqp, .ack = core::Ack::accepted, .id_from_caller = record.id_from_caller, .accepted_at = record.accepted_at};
     FLEXI_TRY(request.id, core::MessageId::parse(record.message_id));
     request.payload = drivers::wire::payload_of(record.record);
-    return request;
+    FLEXI_TRY(auto hops, pipeline::CellHop::hops_of(record));
+    return Publication{.record = &record, .request = std::move(request), .hops = std::move(hops)};
   }
 
   core::Result<void> publish(core::Handler& target, std::span<core::Outgoing> records) const {
     Window window{target};
     for (auto& record : records) {
       if (record.finished()) continue;
-      if (auto request = request_of(record)) window.publications.push_back({&record, std::move(request).value()});
-      else record.reject(request.error());
+      if (auto publication = publication_of(record)) window.publications.push_back(std::move(publication).value());
+      else record.reject(publication.error());
     }
     boost::asio::co_spawn(executor_, publish_all(&window), boost::asio::use_future).get();
     if (window.failure) return *window.failure;
@@ -86,7 +89,7 @@ class QueueDestination final : public core::Destination {
     auto& record = *publication->record;
     auto context = core::CallContext::with_timeout(kTimeout);
     context.trace = core::TraceContext::begin();
-    context.hops = record.hops;
+    context.hops = std::move(publication->hops);
     try {
       auto reply = co_await window->target.handle(std::move(publication->request), std::move(context));
       if (reply) record.stored = true;

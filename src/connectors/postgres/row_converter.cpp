@@ -5,6 +5,7 @@
 
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/cell_format.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::postgres {
@@ -88,6 +89,10 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
 Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
   row_.columns.clear(), row_.cells.clear(), texts_.clear();
   row_.has_own_id = false;
+  if (outgoing.cell_format != cell_format_) {
+    cell_format_ = outgoing.cell_format;
+    cells_ = runtime::with_cell_format(options_.cells, cell_format_);
+  }
   if (target_.payload && !is_row_of_table(outgoing)) {
     row_.columns.push_back(target_.payload);
     row_.cells.push_back(payload_cell(outgoing.record));
@@ -174,7 +179,7 @@ Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& fiel
   if (holds_several_dates(column) && has_day_or_month_first(field.text))
     return core::invalid_argument("has an ambiguous date: in an array or a range, write dates like 2026-04-03");
   if (field.kind != Kind::string) return Cell(field.text);
-  if (options_.cells.is_null(field.text)) return Cell();
+  if (cells_.is_null(field.text)) return Cell();
   return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
 }
 
@@ -182,7 +187,7 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
   if (text.find_first_not_of(" \t") == text.npos && (is_csv || column.category != 'U')) return Cell();
   if (holds_json(column)) return Cell(is_csv && runtime::is_json(text) ? text : keep_as_json(text));
   if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
-  const auto& options = options_.cells;
+  const auto& options = cells_;
   if (column.category == 'N' && !column.base_type.starts_with("reg")) {
     if (runtime::is_json_number(text) && (options.decimal.empty() || options.decimal == "." || text.find('.') == text.npos)) return Cell(text);
     auto number = runtime::read_number(text, options);

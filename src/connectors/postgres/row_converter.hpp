@@ -68,6 +68,8 @@ class RowConverter {
   const Table& table_;
   const Target& target_;
   const WriteOptions& options_;
+  std::string cell_format_;                      ///< of the last message
+  runtime::CellOptions cells_ = options_.cells;  ///< the destination's, completed by that format
   runtime::JsonMembers parser_;
   std::vector<std::string> field_names_;       ///< of the last message whose fields all had a column
   std::vector<const Column*> field_columns_;  ///< one for each name; null: a later field has the same name
