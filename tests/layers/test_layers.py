@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tree is the architecture: apps → {pipeline, connectors, transports, queues, stores, mailers, services} → drivers → runtime → core, siblings apart."""
+"""The tree is the architecture: apps → {pipeline, steps, connectors, transports, queues, stores, mailers, services} → {formats, expressions} → drivers → runtime → core, siblings apart."""
 import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "pipeline": 3, "connectors": 3, "transports": 3, "queues": 3, "stores": 3, "mailers": 3, "services": 3, "apps": 4}
+LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "formats": 2.5, "expressions": 2.5,
+         "pipeline": 3, "steps": 3, "connectors": 3, "transports": 3, "queues": 3, "stores": 3, "mailers": 3, "services": 3, "apps": 4}
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
 DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo", "connectors/mongodb"},
@@ -39,7 +40,7 @@ def test_includes_point_one_way():
             if target not in LEVEL or not (ROOT / "src" / included).exists():
                 continue  # generated
             sibling = LEVEL[target] == 3 and LEVEL[layer] == 3 and (target, target_folder) != (layer, folder) and target_folder
-            own_layer = LEVEL[target] == 3 and LEVEL[layer] == 3 and target != layer
+            own_layer = LEVEL[target] == LEVEL[layer] and target != layer
             if LEVEL[target] > LEVEL[layer] or sibling or own_layer:
                 wrong.append(f"{where} includes {included}")
     assert not wrong, "\n".join(wrong)

@@ -8,9 +8,9 @@
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/byte_input.hpp"
-#include "connectors/file/csv_layout.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
+#include "formats/csv_layout.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -74,11 +74,12 @@ bool may_have_decimal_commas(const Endpoint& source) {
   const auto files = file::list_files(runtime::expand_home(source.path));
   if (!files || files.value().empty() || !files.value().front().status.is_regular) return false;
   const auto& path = files.value().front().path;
-  const auto format = file::format_named(option_of(source, "format").value_or(""), path);
+  const auto format = formats::format_named(option_of(source, "format").value_or(""), path);
   const auto head = file::head_of(file::open_to_read(path));
-  if (!file::is_table(format) || !head) return false;
-  const auto form = file::TextForm::of(head.value(), option_of(source, "charset").value_or(""));
-  const auto layout = file::detect_layout(head.value(), head.value().size() < file::kHeadBytes ? file::More::none : file::More::coming, form, format, {});
+  if (!formats::is_table(format) || !head) return false;
+  const auto form = formats::TextForm::of(head.value(), option_of(source, "charset").value_or(""));
+  const auto layout =
+      formats::detect_layout(head.value(), head.value().size() < formats::kHeadBytes ? formats::More::none : formats::More::coming, form, format, {});
   return layout && layout.value().may_have_decimal_commas();
 }
 

@@ -7,8 +7,8 @@
 #include <condition_variable>
 
 #include "core/timestamp.hpp"
-#include "drivers/logs/log_line.hpp"
-#include "drivers/logs/log_text.hpp"
+#include "formats/logs/log_line.hpp"
+#include "formats/logs/log_text.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps {
@@ -90,7 +90,7 @@ class LogDestination final : public core::Destination {
     auto id = core::MessageId::parse(outgoing.id);
     const auto text = outgoing.record.value_bytes();
     std::string buffer;
-    auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at) : drivers::logs::LogLine{{"", std::string(drivers::logs::as_log_text(text, buffer))}};
+    auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at) : formats::logs::LogLine{{"", std::string(formats::logs::as_log_text(text, buffer))}};
     if (!options_.name.empty() && !line.entry.name.empty() && line.entry.name != options_.name) keep_as_field(line.entry);
     if (!options_.name.empty() || line.entry.name.empty()) line.entry.name = options_.name.empty() ? action : options_.name;
     // Entries are listed by their times, so those of one batch must differ.
@@ -135,7 +135,7 @@ class LogDestination final : public core::Destination {
 
   const LogOptions options_;
   OwnServices* const services_;
-  drivers::logs::LogLineParser parser_;
+  formats::logs::LogLineParser parser_;
   core::Timestamp last_time_{};         ///< as of the last stored record, so that a record gets the same time in every attempt
   std::vector<core::Timestamp> times_;  ///< as of each record of this delivery
   std::atomic<std::uint64_t> skipped_records_ = 0;

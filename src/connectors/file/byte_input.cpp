@@ -9,6 +9,10 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::compression_of_content;
+using formats::Decompressor;
+using formats::kHeadBytes;
+using formats::kMagicBytes;
 
 Result<std::size_t> ByteInput::read_raw(std::span<char> output) {
   at_end_ = false;

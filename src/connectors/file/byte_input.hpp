@@ -5,8 +5,9 @@
 #include <span>
 #include <string>
 
-#include "connectors/file/compression.hpp"
 #include "connectors/file/open_file.hpp"
+#include "formats/compression.hpp"
+#include "formats/record_parser.hpp"
 
 namespace flexi::connectors::file {
 
@@ -36,12 +37,11 @@ class ByteInput {
   const Kind kind_;
   std::int64_t position_ = 0;
   bool at_end_ = false, detected_ = false;
-  std::unique_ptr<Decompressor> decompressor_;
+  std::unique_ptr<formats::Decompressor> decompressor_;
   std::string buffer_;
   std::string_view unread_;  ///< the end of buffer_
 };
 
-inline constexpr std::size_t kHeadBytes = 256 * 1024;
 /// The first kHeadBytes bytes of a file's text.
 core::Result<std::string> head_of(const OpenFile& file);
 

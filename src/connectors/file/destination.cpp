@@ -23,6 +23,13 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::Compression;
+using formats::compression_of_content;
+using formats::compression_of_path;
+using formats::Format;
+using formats::kHeadBytes;
+using formats::kMagicBytes;
+using formats::LineEncoder;
 
 namespace {
 

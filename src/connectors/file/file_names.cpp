@@ -9,9 +9,11 @@
 #include <cstring>
 #include <filesystem>
 
-#include "connectors/file/file_format.hpp"
+#include "formats/file_format.hpp"
 
 namespace flexi::connectors::file {
+
+using formats::without_compression_extension;
 
 namespace fs = std::filesystem;
 

@@ -10,6 +10,8 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::More;
+using formats::ReadOptions;
 using LastRecord = RecordReader::LastRecord;
 
 namespace {

@@ -11,6 +11,8 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::More;
+using formats::ReadOptions;
 
 namespace {
 

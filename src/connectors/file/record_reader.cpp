@@ -3,11 +3,18 @@
 
 #include <algorithm>
 
-#include "connectors/file/line_format.hpp"
+#include "formats/line_format.hpp"
 
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::Format;
+using formats::format_named;
+using formats::is_table;
+using formats::kHeadBytes;
+using formats::kMaxRecordBytes;
+using formats::More;
+using formats::unwrap;
 
 namespace {
 

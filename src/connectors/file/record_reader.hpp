@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "connectors/file/parser_choice.hpp"
 #include "connectors/file/text_buffer.hpp"
 #include "core/source.hpp"
+#include "formats/parser_choice.hpp"
 
 namespace flexi::connectors::file {
 
@@ -18,7 +18,7 @@ class RecordReader {
  public:
   struct Context {
     core::Intake& intake;
-    const ReadOptions& options;
+    const formats::ReadOptions& options;
     std::string path;            ///< as the user is shown it; "-" is standard input
     std::string partition;       ///< Origin::partition; empty: a stream, which has no positions
     bool names_file;             ///< in each record; otherwise errors take the name from the source's hop
@@ -35,7 +35,7 @@ class RecordReader {
   core::Result<bool> fill();
   /// Adds the complete records among what was read, and pushes full batches.
   /// @return invalid_argument if the text cannot be read at all, or if its last record is left for later
-  core::Result<void> parse(More more, LastRecord last = LastRecord::take);
+  core::Result<void> parse(formats::More more, LastRecord last = LastRecord::take);
 
   Position position() { return long_line_ ? long_line_->position : buffer_.position(); }
   bool has_unparsed() const { return !buffer_.text().empty() || long_line_; }
@@ -48,10 +48,10 @@ class RecordReader {
     Position position;
     std::string start;
   };
-  core::Result<void> start(More more);
-  core::Result<void> parse_records(More more, LastRecord last);
+  core::Result<void> start(formats::More more);
+  core::Result<void> parse_records(formats::More more, LastRecord last);
   /// @return whether its end was found
-  core::Result<bool> skip_long_line(More more);
+  core::Result<bool> skip_long_line(formats::More more);
   void add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line);
   void notice(std::string_view text) const;
   /// @param line 0: the error concerns the whole file
@@ -59,9 +59,9 @@ class RecordReader {
 
   const OpenFile& file_;
   const Context context_;
-  const Format format_;
+  const formats::Format format_;
   TextBuffer buffer_;
-  ParserChoice choice_;
+  formats::ParserChoice choice_;
   std::int64_t record_begin_ = 0;
   std::optional<LongLine> long_line_;
   bool needs_dedup_keys_ = false, refused_ = false;

@@ -12,6 +12,7 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::ReadOptions;
 
 namespace {
 

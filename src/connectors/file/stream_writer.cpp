@@ -11,6 +11,8 @@
 
 namespace flexi::connectors::file {
 
+using formats::LineEncoder;
+
 StreamWriter::StreamWriter(OpenFile stream, std::string name, LineEncoder encoder)
     : stream_(std::move(stream)), name_(std::move(name)), encoder_(std::move(encoder)) {
   // O_NONBLOCK would also affect the other processes that share standard output.

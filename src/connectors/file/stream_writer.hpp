@@ -4,9 +4,9 @@
 #include <span>
 #include <string>
 
-#include "connectors/file/line_format.hpp"
 #include "connectors/file/open_file.hpp"
 #include "core/destination.hpp"
+#include "formats/line_format.hpp"
 
 namespace flexi::connectors::file {
 
@@ -14,7 +14,7 @@ namespace flexi::connectors::file {
 /// Lifetime/threads: one thread
 class StreamWriter {
  public:
-  StreamWriter(OpenFile stream, std::string name, LineEncoder encoder);
+  StreamWriter(OpenFile stream, std::string name, formats::LineEncoder encoder);
   ~StreamWriter();
   StreamWriter(const StreamWriter&) = delete;
   StreamWriter& operator=(const StreamWriter&) = delete;
@@ -29,7 +29,7 @@ class StreamWriter {
 
   const OpenFile stream_;
   const std::string name_;
-  LineEncoder encoder_;
+  formats::LineEncoder encoder_;
   int write_flags_ = 0;
   bool started_ = false;
   std::string text_;

@@ -11,6 +11,9 @@
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::Compression;
+using formats::compression_of_path;
+using formats::without_compression_extension;
 
 namespace {
 

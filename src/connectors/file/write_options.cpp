@@ -2,13 +2,25 @@
 #include "connectors/file/write_options.hpp"
 
 #include "connectors/file/byte_input.hpp"
-#include "connectors/file/csv_layout.hpp"
+#include "formats/csv_layout.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::file {
 
 using core::Result;
+using formats::check_extension;
+using formats::detect_layout;
+using formats::Format;
+using formats::format_named;
+using formats::format_of_path;
+using formats::is_table;
+using formats::kFormatNames;
+using formats::kHeadBytes;
+using formats::LineEncoder;
+using formats::More;
+using formats::parse_delimiter;
+using formats::TextForm;
 
 void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("format", format, "lines (the default), jsonl, json (an array), csv, tsv, or auto: by the extension", {.one_of = kFormatNames});

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "connectors/file/line_format.hpp"
+#include "formats/line_format.hpp"
 #include "runtime/config/options.hpp"
 
 namespace flexi::connectors::file {
@@ -17,9 +17,9 @@ struct WriteOptions {
 
   void describe(runtime::OptionVisitor& v);
   /// The encoder for a new file. @return invalid_argument
-  core::Result<LineEncoder> make_encoder(std::string_view path) const;
+  core::Result<formats::LineEncoder> make_encoder(std::string_view path) const;
   /// Checks that records can be appended to a file that starts like this, and adopts its columns. @return the reason why not
-  core::Result<void> adopt(std::string_view head, LineEncoder& encoder) const;
+  core::Result<void> adopt(std::string_view head, formats::LineEncoder& encoder) const;
 };
 
 }  // namespace flexi::connectors::file

@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "core/timestamp.hpp"
-#include "drivers/logs/log_text.hpp"
+#include "formats/logs/log_text.hpp"
 #include "opentelemetry/logs.pb.h"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
@@ -28,7 +28,7 @@ void write_attributes(JsonWriter& json, const Attributes& attributes);
 
 void write_text(JsonWriter& json, std::string_view text) {
   std::string buffer;
-  json.value(runtime::is_utf8(text) ? text : drivers::logs::as_log_text(text, buffer));
+  json.value(runtime::is_utf8(text) ? text : formats::logs::as_log_text(text, buffer));
 }
 
 void write_value(JsonWriter& json, const wire::Value& value) {

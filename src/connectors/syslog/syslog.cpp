@@ -10,9 +10,9 @@
 #include <cstring>
 
 #include "connectors/syslog/framing.hpp"
-#include "drivers/logs/log_text.hpp"
-#include "drivers/logs/syslog_line.hpp"
 #include "drivers/tcp/source_server.hpp"
+#include "formats/logs/log_text.hpp"
+#include "formats/logs/syslog_line.hpp"
 
 namespace flexi::connectors::syslog {
 
@@ -105,7 +105,7 @@ class Receiver {
   void add(std::string_view frame) {
     frame = frame.substr(0, frame.find_last_not_of(std::string_view("\r\n\0", 3)) + 1);
     if (frame.empty() || !accepts_) return;
-    const auto line = parses_ ? drivers::logs::SyslogLine::parse(drivers::logs::as_log_text(frame, text_), now_) : std::nullopt;
+    const auto line = parses_ ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_) : std::nullopt;
     if (line) line->append_json(json_.erase());
     const bool was_stopping = intake_.stopping();
     if (intake_.add({.value = line ? json_ : frame}, {})) return;

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/csv_layout.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::formats {
+
+using core::Result;
+
+namespace {
+
+constexpr std::size_t kSampleRows = 50, kMaxTitleRows = 10;
+
+struct SampleRow {
+  std::vector<std::string> cells;
+  std::size_t filled = 0, begin = 0, end = 0;
+  std::uint64_t line = 0;
+  bool after_blank = false;
+  CsvRows::Row syntax{};
+};
+
+/// The first rows as one delimiter splits them.
+struct Sample {
+  char delimiter = ',';
+  std::vector<SampleRow> rows{};
+  std::size_t width = 0, agreeing = 0;  ///< the most frequent number of cells, and how many rows have it
+
+  bool fits(const SampleRow& row) const { return row.cells.size() == width || (row.filled == width && width > 1); }
+  /// Higher is better.
+  auto rank() const { return std::tuple(width > 1, agreeing * 1000 / std::max<std::size_t>(rows.size(), 1), width); }
+};
+
+struct Start {
+  std::size_t offset = 0;
+  std::uint64_t line = 1;
+  char delimiter = 0;
+};
+
+Sample take_sample(std::string_view head, More more, const TextForm& form, CsvSyntax syntax, Start start) {
+  Sample sample{syntax.delimiter};
+  CsvRows rows(form, syntax, kMaxColumns);
+  std::map<std::size_t, std::size_t> widths;
+  for (bool after_blank = false; sample.rows.size() < kSampleRows;) {
+    const auto row = rows.next(head.substr(start.offset), more);
+    if (row.bytes == 0) break;
+    const bool unclosed = row.problem == CsvRows::Row::Problem::unclosed_quote;
+    const auto cells = unclosed ? std::vector<std::string_view>{"\""} : rows.cells();
+    if (const auto filled = filled_width(cells); filled > 0) {
+      sample.rows.push_back({{cells.begin(), cells.end()}, filled, start.offset, start.offset + row.bytes, start.line, after_blank, row});
+      if (!unclosed) widths[cells.size()] += 1;
+    }
+    after_blank = filled_width(cells) == 0;
+    start.offset += row.bytes, start.line += row.line_ends;
+  }
+  // The first row wins a tie, unless it could be a title.
+  for (const auto [width, count] : widths)
+    if (count > sample.agreeing || (count == sample.agreeing && (sample.width == 1 || width == sample.rows.front().cells.size())))
+      sample.width = width, sample.agreeing = count;
+  if (!sample.rows.empty() && sample.width == 1 && sample.rows.front().cells.size() > 1) sample.width = sample.rows.front().cells.size();
+  sample.agreeing = static_cast<std::size_t>(std::ranges::count_if(sample.rows, [&](auto& row) { return sample.fits(row); }));
+  if (!sample.rows.empty() && sample.rows.front().syntax.has_stray_quotes && sample.agreeing > 0) --sample.agreeing;
+  return sample;
+}
+
+/// Skips the lines that `skip` names, and Excel's "sep=;".
+Start find_start(std::string_view head, const TextForm& form, std::int64_t skip) {
+  Start start{.offset = std::min(form.start.mark_bytes, head.size())};
+  const auto line_end = [&] { return std::min(form.find_line_end(head, start.offset), head.size()); };
+  for (; skip > 0; --skip) start.offset = line_end(), ++start.line;
+  std::string buffer;
+  const auto line = form.without_line_end(form.decode(head.substr(start.offset, line_end() - start.offset), buffer).value_or(""));
+  if (line.size() == 5 && line.starts_with("sep=")) return {line_end(), start.line + 1, line.back()};
+  return start;
+}
+
+std::string shown(char delimiter) { return delimiter == '\t' ? "tab" : std::string(1, delimiter); }
+
+Result<Sample> choose_delimiter(std::string_view head, More more, const TextForm& form, bool quotes, Start start) {
+  if (start.delimiter != 0) return take_sample(head, more, form, {start.delimiter, quotes}, start);
+  std::vector<Sample> samples;
+  for (const char delimiter : {',', ';', '\t', '|'}) samples.push_back(take_sample(head, more, form, {delimiter, quotes}, start));
+  std::ranges::stable_sort(samples, [](auto& a, auto& b) { return a.rank() > b.rank(); });
+  if (samples[0].width > 1 && samples[0].rank() == samples[1].rank()) {
+    const auto first = shown(samples[0].delimiter), second = shown(samples[1].delimiter);
+    return core::invalid_argument("the delimiter is ambiguous: both \"" + first + "\" and \"" + second + "\" give " + std::to_string(samples[0].width) +
+                                  " columns (add ?delimiter=" + first + " or ?delimiter=" + second + ")");
+  }
+  return std::move(samples.front());
+}
+
+bool has_digit_first(std::string_view cell) {
+  const auto first = cell.find_first_not_of(" +-");
+  return first != cell.npos && cell[first] >= '0' && cell[first] <= '9';
+}
+
+/// A spreadsheet pads a preamble to the table's width. @return the first full row, if it has only names, follows a blank one and precedes numbers
+std::optional<std::size_t> header_after_preamble(const Sample& sample) {
+  const auto& rows = sample.rows;
+  const auto index = static_cast<std::size_t>(std::ranges::find(rows, sample.width, &SampleRow::filled) - rows.begin());
+  if (index == 0 || index > kMaxTitleRows || index + 1 >= rows.size() || !rows[index].after_blank) return std::nullopt;
+  if (std::ranges::any_of(rows[index].cells, has_digit_first) || std::ranges::none_of(rows[index + 1].cells, has_digit_first)) return std::nullopt;
+  return index;
+}
+
+/// The index of the header among the rows, after any title.
+Result<std::size_t> find_header(const Sample& sample) {
+  if (const auto index = header_after_preamble(sample)) return *index;
+  const auto& rows = sample.rows;
+  const auto is_title = [&](const SampleRow& row) {
+    return !sample.fits(row) ? row.cells.size() < sample.width
+                             : row.filled == 1 || (row.filled * 2 <= sample.width && &row != &rows.back() && (&row)[1].after_blank);
+  };
+  const auto index = static_cast<std::size_t>(std::ranges::find_if_not(rows, is_title) - rows.begin());
+  if (sample.width <= 1 || index == 0 || index > kMaxTitleRows || index + 1 >= rows.size()) return std::size_t{0};
+  const auto& header = rows[index];
+  const bool names_only = header.filled == sample.width && std::ranges::none_of(header.cells, has_digit_first);
+  const bool single_cells = std::all_of(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(index), [](auto& row) { return row.filled == 1; });
+  const bool has_numbers = std::ranges::any_of(rows[index + 1].cells, has_digit_first);
+  if (names_only && (header.after_blank || (single_cells && (has_numbers || sample.width > 2)))) return index;
+  if (!names_only && rows.front().filled > 1) return std::size_t{0};
+  const auto line = std::to_string(header.line);
+  return core::invalid_argument("the header is ambiguous: line " + std::to_string(rows.front().line) + " has fewer cells than line " + line + " (if line " +
+                                line + " is the header, add ?skip=" + std::to_string(header.line - 1) + "; otherwise add ?skip=0 and a delimiter)");
+}
+
+std::vector<std::string> unique_names(const std::vector<std::string>& cells) {
+  std::vector<std::string> names;
+  std::set<std::string> used;
+  for (const auto& cell : cells) {
+    std::string name(runtime::trimmed(cell));
+    if (name.empty() || used.contains(name)) name = "column " + std::to_string(names.size() + 1);
+    while (!used.insert(name).second) name += '_';
+    names.push_back(std::move(name));
+  }
+  return names;
+}
+
+Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm& form) {
+  const auto where = "the header in line " + std::to_string(row.line);
+  if (row.syntax.problem == CsvRows::Row::Problem::unclosed_quote) return core::invalid_argument(where + " has a quote that is not closed");
+  if (row.syntax.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument("in " + where + ", " + form.encoding_problem());
+  layout.header = row.cells;
+  layout.syntax.padded = row.cells.size() > 1 && std::all_of(row.cells.begin() + 1, row.cells.end(), [](auto& cell) { return cell.starts_with(' '); });
+  for (std::size_t i = 1; layout.syntax.padded && i < row.cells.size(); ++i) layout.header[i].erase(0, 1);
+  layout.names = unique_names(row.cells);
+  layout.required_cells = row.filled;
+  layout.data_begin = row.end;
+  if (std::ranges::any_of(row.cells, [](auto& cell) { return runtime::is_json_number(runtime::trimmed(cell)); }))
+    layout.notice = where + " contains a number; if it is data, add ?header=no";
+  if (row.cells.front().starts_with("# ") || row.cells.front().starts_with("#TYPE "))
+    layout.notice = "warning: " + where + " looks like a comment; if it is one, add ?skip=" + std::to_string(row.line);
+  return core::ok();
+}
+
+}  // namespace
+
+Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm& form, Format format, const ReadOptions& options) {
+  auto start = find_start(head, form, options.skip);
+  FLEXI_TRY(const char configured, parse_delimiter(options.delimiter));
+  if (configured != 0 || format == Format::tsv) start.delimiter = configured != 0 ? configured : '\t';
+  FLEXI_TRY(const auto sample, choose_delimiter(head, more, form, options.quotes, start));
+  CsvLayout layout{.syntax = {sample.delimiter, options.quotes}, .data_begin = start.offset};
+  if (sample.rows.empty()) return layout;
+
+  std::size_t index = 0;
+  if (options.header && options.skip < 0) {
+    FLEXI_TRY(index, find_header(sample));
+  }
+  const auto& first = sample.rows[index];
+  if (first.cells.size() > kMaxColumns) return core::invalid_argument("the table has more than " + std::to_string(kMaxColumns) + " columns");
+  if (options.header) {
+    FLEXI_TRY(read_header(layout, first, form));
+  } else {
+    layout.names = unique_names(std::vector<std::string>(first.cells.size()));
+    layout.required_cells = first.cells.size();
+  }
+  if (index > 0) layout.notice = "the header is in line " + std::to_string(first.line) + ", and the lines above it are skipped (to choose, add ?skip=N)";
+  if (options.columns.empty()) return layout;
+
+  const auto columns = runtime::parse_list(options.columns);
+  if (options.header && (columns.size() < first.filled || columns.size() > first.cells.size()))
+    return core::invalid_argument("the option columns has " + std::to_string(columns.size()) + " names, but the header has " + std::to_string(first.filled));
+  layout.names = unique_names(columns);
+  layout.required_cells = columns.size();
+  return layout;
+}
+
+}  // namespace flexi::formats

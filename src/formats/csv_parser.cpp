@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/csv_parser.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "formats/line_format.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::formats {
+
+using core::Result;
+
+namespace {
+
+constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
+    {"text", CellType::text},   {"string", CellType::text},     {"number", CellType::number}, {"float", CellType::number}, {"integer", CellType::integer},
+    {"int", CellType::integer}, {"boolean", CellType::boolean}, {"bool", CellType::boolean},  {"date", CellType::date},    {"json", CellType::json}};
+
+constexpr auto kNeedsEscape = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = 0; c < table.size(); ++c) table[c] = c < ' ' || c == '"' || c == '\\';
+  return table;
+}();
+
+/// @return invalid_argument that follows the quoted cell
+Result<void> append_typed(std::string& out, std::string_view cell, CellType type, const runtime::CellOptions& options) {
+  if (type == CellType::text) {
+    runtime::append_json_string(out, cell);
+  } else if (type == CellType::boolean) {
+    const auto flag = runtime::parse_switch(cell == "t" ? "true" : cell == "f" ? "false" : cell);
+    if (!flag) return core::invalid_argument("is not true or false");
+    out += *flag ? "true" : "false";
+  } else if (type == CellType::date) {
+    FLEXI_TRY(const auto date, runtime::read_date(cell, options));
+    if (!date) return core::invalid_argument("is not a date");
+    runtime::append_json_string(out, *date);
+  } else if (type == CellType::json) {
+    if (!runtime::is_json(cell)) return core::invalid_argument("is not valid JSON");
+    append_without_whitespace(out, cell);
+  } else {
+    FLEXI_TRY(const auto number, runtime::read_number(cell, options));
+    if (type == CellType::integer && number.find_first_of(".eE") != number.npos) return core::invalid_argument("is not an integer");
+    out += number;
+  }
+  return core::ok();
+}
+
+class CsvParser final : public RecordParser {
+ public:
+  CsvParser(const TextForm& form, CsvLayout layout, std::vector<CellType> types, runtime::CellOptions options)
+      : form_(form), layout_(std::move(layout)), types_(std::move(types)), options_(std::move(options)),
+        rows_(form, layout_.syntax, std::max<std::size_t>(2 * layout_.names.size(), 1000)) {
+    for (const auto& name : layout_.names) {
+      auto& key = keys_.emplace_back(keys_.empty() ? "{" : ",");
+      runtime::append_json_string(key, name);
+      key += ':';
+    }
+  }
+
+  Parsed parse(std::string_view text, More more) override {
+    const auto row = rows_.next(text, more);
+    Parsed parsed{.bytes = row.bytes, .line_ends = row.line_ends, .unterminated = row.unterminated};
+    if (row.bytes == 0 || (row.problem == CsvRows::Row::Problem::none && is_blank_row(text))) return parsed;
+    if (const auto converted = convert(row); !converted) {
+      const auto raw = text.substr(0, row.bytes);
+      parsed.value = form_.without_line_end(form_.decode(raw, scratch_).value_or(raw));
+      parsed.defect = defect_ = converted.error().message;
+    } else {
+      parsed.value = {json_.data(), size_};
+    }
+    return parsed;
+  }
+
+  void reset() override { rows_.reset(); }
+
+ private:
+  /// In a table of one column, `""` is a row with an empty cell.
+  bool is_blank_row(std::string_view text) const { return filled_width(rows_.cells()) == 0 && (keys_.size() > 1 || form_.unit_at(text, 0) != '"'); }
+
+  Result<void> check(const CsvRows::Row& row) const {
+    if (row.problem == CsvRows::Row::Problem::unclosed_quote)
+      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no)");
+    if (row.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument(form_.encoding_problem());
+    const auto& cells = rows_.cells();
+    if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
+      return core::invalid_argument("the row has " + std::to_string(cells.size()) + (cells.size() == 1 ? " cell" : " cells") + " instead of " +
+                                    std::to_string(layout_.required_cells) + (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
+    if (repeats_header(cells)) return core::invalid_argument("the row repeats the header");
+    return core::ok();
+  }
+
+  /// Concatenated exports repeat their byte-order mark too.
+  bool repeats_header(const std::vector<std::string_view>& cells) const {
+    const auto& header = layout_.header;
+    if (cells.size() != header.size() || !std::equal(cells.begin() + 1, cells.end(), header.begin() + 1)) return false;
+    constexpr std::string_view kMark = "\xEF\xBB\xBF";
+    if (keys_.size() > 1) return cells.front().starts_with(kMark) || cells.front() == header.front();
+    return cells.front().starts_with(kMark) && cells.front().find(header.front()) != std::string_view::npos;
+  }
+
+  Result<void> convert(const CsvRows::Row& row) {
+    FLEXI_TRY(check(row));
+    const auto& cells = rows_.cells();
+    const auto count = cells.size() == layout_.required_cells ? cells.size() : std::max(layout_.required_cells, filled_width(cells));
+    size_ = 0;
+    for (std::size_t i = 0; i < count; ++i) {
+      append(keys_[i]);
+      if (options_.is_null(cells[i]) || (types_[i] != CellType::text && is_blank_cell(cells[i]))) {
+        append("null");
+      } else if (types_[i] != CellType::text || !append_unescaped(cells[i])) {
+        scratch_.clear();
+        if (const auto typed = append_typed(scratch_, cells[i], types_[i], options_); !typed)
+          return core::invalid_argument(runtime::cell_problem(layout_.names[i], cells[i], typed.error().message));
+        append(scratch_);
+      }
+    }
+    append("}");
+    return core::ok();
+  }
+
+  // The row is written in place, because std::string::append() is too slow for its many short pieces.
+  char* room_for(std::size_t bytes) {
+    if (size_ + bytes > json_.size()) json_.resize(2 * (size_ + bytes));
+    return json_.data() + size_;
+  }
+  void append(std::string_view text) { size_ += text.copy(room_for(text.size()), text.size()); }
+  /// @return false, and appends nothing, if the string needs escapes
+  bool append_unescaped(std::string_view text) {
+    char* out = room_for(text.size() + 2);
+    bool needs_escapes = false;
+    *out++ = '"';
+    for (const char c : text) needs_escapes |= kNeedsEscape[static_cast<unsigned char>(*out++ = c)];
+    *out = '"';
+    if (!needs_escapes) size_ += text.size() + 2;
+    return !needs_escapes;
+  }
+
+  const TextForm form_;
+  const CsvLayout layout_;
+  const std::vector<CellType> types_;
+  const runtime::CellOptions options_;
+  std::vector<std::string> keys_;  ///< what precedes each value
+  CsvRows rows_;
+  std::string json_, scratch_, defect_;
+  std::size_t size_ = 0;  ///< of the row in json_
+};
+
+}  // namespace
+
+Result<std::map<std::string, CellType>> parse_cell_types(std::string_view text) {
+  std::map<std::string, CellType> types;
+  for (const auto& item : runtime::parse_list(text)) {
+    const auto colon = item.rfind(':');
+    const auto name = runtime::in_lower_case(runtime::trimmed(std::string_view(item).substr(colon + 1)));
+    const auto* known = std::ranges::find(kCellTypes, name, &std::pair<std::string_view, CellType>::first);
+    if (colon == item.npos || known == std::end(kCellTypes))
+      return core::invalid_argument("option types has \"" + item + "\": write COLUMN:TYPE, where TYPE is text, number, integer, boolean, date or json");
+    types[std::string(runtime::trimmed(std::string_view(item).substr(0, colon)))] = known->second;
+  }
+  return types;
+}
+
+Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout, const ReadOptions& options) {
+  const auto& names = layout.names;
+  std::vector<CellType> types(names.size());
+  FLEXI_TRY(const auto typed, parse_cell_types(options.types));
+  for (const auto& [column, type] : typed) {
+    auto found = std::ranges::find(names, column);
+    if (found == names.end()) found = std::ranges::find(names, runtime::in_lower_case(column), runtime::in_lower_case);
+    if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the table does not have");
+    types[static_cast<std::size_t>(found - names.begin())] = type;
+  }
+  auto cells = options.cells;
+  if (cells.decimal.empty() && layout.may_have_decimal_commas()) cells.decimal = "strict";
+  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types), std::move(cells)));
+}
+
+}  // namespace flexi::formats

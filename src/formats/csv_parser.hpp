@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "formats/csv_layout.hpp"
+
+namespace flexi::formats {
+
+enum class CellType { text, number, integer, boolean, date, json };
+
+/// The value of the option `types`: "total:number,paid:boolean". @return invalid_argument
+core::Result<std::map<std::string, CellType>> parse_cell_types(std::string_view text);
+
+/// Each row that is not blank becomes a JSON object. The text must start at a row after the header.
+/// @return invalid_argument if `types` names a column that the table lacks
+core::Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout, const ReadOptions& options);
+
+}  // namespace flexi::formats

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/csv_rows.hpp"
+
+#include "runtime/text/json.hpp"
+
+namespace flexi::formats {
+
+bool is_blank_cell(std::string_view cell) { return cell.find_first_not_of(" \t") == cell.npos; }
+
+std::size_t filled_width(const std::vector<std::string_view>& cells) {
+  auto width = cells.size();
+  while (width > 0 && is_blank_cell(cells[width - 1])) --width;
+  return width;
+}
+
+CsvRows::Row CsvRows::next(std::string_view text, More more) {
+  auto& [position, searched, first_line_bytes, row] = scan_;
+  for (;;) {
+    const bool in_quotes = position > 0;
+    auto end = form_.find_line_end(text, searched);
+    if (end == text.npos) {
+      const bool at_line_start = position == text.size();
+      if (in_quotes && more != More::coming && (at_line_start || text.size() > kMaxRecordBytes)) return reject_first_line();
+      searched = text.size() - text.size() % form_.unit_bytes();
+      if (more != More::none || at_line_start) return {};
+      end = text.size();
+      row.unterminated = true;
+    }
+    row.line_ends += !row.unterminated;
+    const auto raw = text.substr(position, end - position);
+    const auto decoded = form_.decode(raw, decoded_);
+    if (!decoded || !runtime::is_utf8(*decoded)) row.problem = Row::Problem::encoding;
+    const auto whole = decoded.value_or(raw), line = form_.without_line_end(whole);
+    if (!in_quotes && (!syntax_.quotes || line.find('"') == line.npos)) return split_plain(line), finish(end);
+
+    if (!in_quotes) first_line_bytes = end, content_.clear(), ends_.clear();
+    const auto result = add_line(line, whole.substr(line.size()), in_quotes);
+    if (result == LineResult::malformed || (result == LineResult::continues && row.unterminated)) return reject_first_line();
+    position = searched = end;
+    if (result == LineResult::continues) continue;
+    cells_.clear();
+    for (std::size_t begin = 0; const auto cell_end : ends_) cells_.push_back(std::string_view(content_).substr(begin, cell_end - begin)), begin = cell_end;
+    return finish(end);
+  }
+}
+
+void CsvRows::split_plain(std::string_view line) {
+  cells_.clear();
+  const char *begin = line.data(), *const end = begin + line.size();
+  for (const char* at = begin; at != end; ++at) {  // cells are too short for memchr()
+    if (*at != syntax_.delimiter) continue;
+    if (cells_.size() > max_cells_) break;
+    cells_.emplace_back(begin, at);
+    if (syntax_.padded && at + 1 != end && at[1] == ' ') ++at;
+    begin = at + 1;
+  }
+  cells_.emplace_back(begin, end);
+}
+
+std::size_t CsvRows::append_quoted(std::string_view line, std::size_t from) {
+  for (;;) {
+    const auto quote = line.find('"', from);
+    content_.append(line.substr(from, quote - from));
+    if (quote == line.npos) return quote;
+    if (quote + 1 == line.size() || line[quote + 1] != '"') return quote + 1;
+    content_ += '"';
+    from = quote + 2;
+  }
+}
+
+CsvRows::LineResult CsvRows::add_line(std::string_view line, std::string_view line_end, bool in_quotes) {
+  const bool spans_lines = in_quotes;
+  const auto skip_spaces = [&](std::size_t at) {
+    while (at < line.size() && (line[at] == ' ' || line[at] == '\t') && line[at] != syntax_.delimiter) ++at;
+    return at;
+  };
+  for (std::size_t begin = 0;; in_quotes = false) {
+    if (ends_.size() > max_cells_ && spans_lines) return LineResult::malformed;
+    const auto content_begin = content_.size(), first = skip_spaces(begin);
+    auto end = line.npos;
+    if (in_quotes || (first < line.size() && line[first] == '"')) {
+      const auto closed = append_quoted(line, in_quotes ? 0 : first + 1);
+      if (closed == line.npos) return content_ += line_end, LineResult::continues;
+      end = skip_spaces(closed);
+      if (end < line.size() && line[end] != syntax_.delimiter) {
+        if (in_quotes) return LineResult::malformed;
+        content_.resize(content_begin);
+        scan_.row.has_stray_quotes = true;
+        end = line.npos;
+      }
+    }
+    if (end == line.npos) {
+      end = ends_.size() > max_cells_ ? line.size() : std::min(line.find(syntax_.delimiter, begin), line.size());
+      content_.append(line.substr(begin, end - begin));
+    }
+    ends_.push_back(content_.size());
+    if (end == line.size()) return LineResult::complete;
+    begin = end + (syntax_.padded && line.substr(end + 1).starts_with(' ') ? 2 : 1);
+  }
+}
+
+CsvRows::Row CsvRows::finish(std::size_t bytes) {
+  auto row = std::exchange(scan_, {}).row;
+  row.bytes = bytes;
+  return row;
+}
+
+CsvRows::Row CsvRows::reject_first_line() {
+  const bool is_only_line = scan_.position == 0, unterminated = is_only_line && scan_.row.unterminated;
+  scan_.row = {.line_ends = unterminated ? 0U : 1U, .unterminated = unterminated, .problem = Row::Problem::unclosed_quote};
+  return finish(scan_.first_line_bytes);
+}
+
+}  // namespace flexi::formats

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/result.hpp"
+
+namespace flexi::formats {
+
+/// Writes JSON objects as rows. Source: RFC 4180
+struct CsvWriter {
+  std::vector<std::string> names{};  ///< empty: the first object defines the columns
+  char delimiter = ',';
+  bool escape_formulas = true;
+  std::uint64_t escaped_cells = 0;
+
+  std::string header();
+  /// @return invalid_argument if the text is not an object or has a field without a column; `out` is then unchanged
+  core::Result<void> append(std::string& out, std::string_view json);
+};
+
+/// Whether a spreadsheet would evaluate the text. Signed numbers and phone numbers do not count.
+bool is_formula(std::string_view text);
+
+}  // namespace flexi::formats

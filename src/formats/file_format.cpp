@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/file_format.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::formats {
+
+namespace {
+
+/// The first name of a format is the value of the option.
+constexpr std::pair<std::string_view, Format> kFormats[] = {{"lines", Format::lines}, {"jsonl", Format::jsonl}, {"ndjson", Format::jsonl},
+                                                            {"json", Format::json},   {"csv", Format::csv},     {"tsv", Format::tsv},
+                                                            {"tab", Format::tsv}};
+
+std::string extension_of(std::string_view path) {
+  const auto dot = path.find_last_of("./");
+  return dot == path.npos || path[dot] != '.' ? std::string() : runtime::in_lower_case(path.substr(dot + 1));
+}
+
+}  // namespace
+
+Compression compression_of_path(std::string_view path) {
+  const auto extension = extension_of(path);
+  return extension == "gz" ? Compression::gzip : extension == "zst" || extension == "zstd" ? Compression::zstd : Compression::none;
+}
+
+std::string_view without_compression_extension(std::string_view path) {
+  return compression_of_path(path) == Compression::none ? path : path.substr(0, path.rfind('.'));
+}
+
+Format format_of_path(std::string_view path) {
+  path = without_compression_extension(path);
+  auto extension = extension_of(path);
+  // Rotation appends a number or a date: "orders.csv.2026-12-21.1".
+  for (; !extension.empty() && extension.find_first_not_of("0123456789-") == extension.npos; extension = extension_of(path))
+    path.remove_suffix(extension.size() + 1);
+  return format_named(extension, {});
+}
+
+core::Result<void> check_extension(std::string_view path) {
+  constexpr std::string_view kUnsupported[] = {"xlsx", "xlsm", "xls", "ods", "parquet", "avro", "orc", "zip", "7z", "tar", "tgz", "bz2", "xz", "lz4"};
+  const auto extension = extension_of(without_compression_extension(path));
+  if (std::ranges::count(kUnsupported, extension) == 0) return core::ok();
+  return core::invalid_argument("." + extension + " files are not supported: use CSV, JSON or plain lines, uncompressed or as .gz or .zst");
+}
+
+Format format_named(std::string_view name, std::string_view path) {
+  if (name == "auto" && !path.empty()) return format_of_path(path);
+  for (const auto& [known, format] : kFormats)
+    if (known == name) return format;
+  return Format::lines;
+}
+
+std::string_view name_of(Format format) {
+  for (const auto& [name, known] : kFormats)
+    if (known == format) return name;
+  return {};
+}
+
+core::Result<char> parse_delimiter(std::string_view text) {
+  constexpr std::pair<std::string_view, char> kWords[] = {{"", '\0'},         {"tab", '\t'}, {"\\t", '\t'}, {"comma", ','},
+                                                          {"semicolon", ';'}, {"pipe", '|'}, {"space", ' '}};
+  for (const auto& [word, delimiter] : kWords)
+    if (word == text) return delimiter;
+  if (text.size() == 1 && std::ispunct(static_cast<unsigned char>(text.front())) && text != "\"") return text.front();
+  return core::invalid_argument("option delimiter must be one punctuation character, tab or space");
+}
+
+}  // namespace flexi::formats

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/line_format.hpp"
+
+#include "runtime/text/base64.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/text_file.hpp"
+
+namespace flexi::formats {
+
+namespace {
+
+/// Excludes ordinary lines by their first few bytes.
+bool may_be_envelope(std::string_view line) {
+  for (const char c : line)
+    if (c != '{' && c != '"' && c != ' ' && c != '\t' && c != '\r') return c == '$' || c == '\\';
+  return false;
+}
+
+bool survives_as_line(std::string_view value, bool starts_file) {
+  if (value.empty() || value.front() == '\0' || value.back() == '\r' || value.find('\n') != value.npos) return false;
+  if (starts_file) {
+    const auto start = runtime::start_of_text(value);
+    if (start.mark_bytes > 0 || start.encoding != runtime::Encoding::utf8) return false;
+  }
+  return !unwrap(value);
+}
+
+}  // namespace
+
+std::optional<drivers::wire::Content> unwrap(std::string_view line) {
+  if (!may_be_envelope(line)) return std::nullopt;
+  auto content = drivers::wire::content_of(core::Json{std::string(line)});
+  if (!content || content.value().bytes == line) return std::nullopt;
+  return std::move(content).value();
+}
+
+void append_without_whitespace(std::string& out, std::string_view json) {
+  bool in_string = false, escaped = false;
+  for (const char c : json) {
+    if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t')) out += c;
+    in_string ^= c == '"' && !escaped;
+    escaped = c == '\\' && !escaped;
+  }
+}
+
+core::Result<void> LineEncoder::append(std::string& out, std::string_view value, bool starts_file) {
+  if (is_table(format)) return table.append(out, value);
+  const bool in_array = format == Format::json;
+  if (in_array) out += starts_file ? "[\n" : ",\n";
+  if (!runtime::is_utf8(value)) {
+    out += R"({"$message":{"base64":")";
+    runtime::append_base64(out, value);
+    out += "\"}}";
+  } else if (survives_as_line(value, starts_file) && (!in_array || runtime::is_json(value))) {
+    out += value;
+  } else if (format != Format::lines && runtime::is_json(value) && value.find("$message") == value.npos) {
+    append_without_whitespace(out, value);
+  } else {
+    out += R"({"$message":{"text":)";
+    runtime::append_json_string(out, value);
+    out += "}}";
+  }
+  if (!in_array) out += '\n';
+  return core::ok();
+}
+
+std::string LineEncoder::header() { return (has_bom ? "\xEF\xBB\xBF" : "") + (is_table(format) && has_header ? table.header() : ""); }
+
+}  // namespace flexi::formats

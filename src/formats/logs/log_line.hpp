@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "core/call_context.hpp"
+#include "core/request.hpp"
+#include "formats/logs/logfmt.hpp"
+#include "runtime/text/json_members.hpp"
+
+namespace flexi::formats::logs {
+
+struct LogLine {
+  core::LogEntry entry{};  ///< its name is empty if the line has none
+  std::optional<core::Timestamp> time{};
+  core::TraceId trace{};
+};
+
+/// Reads JSON objects, logfmt and syslog. Any other text is an entry's data. Nothing is dropped: what is not understood stays a field.
+/// Lifetime/threads: one thread
+class LogLineParser {
+ public:
+  /// @param now decides the year of a syslog time that has none
+  LogLine parse(std::string_view text, core::Timestamp now);
+
+ private:
+  LogLine line_of(std::string_view text, std::vector<runtime::JsonMember> members);
+  std::string fields_of(std::span<const runtime::JsonMember> members);
+
+  runtime::JsonMembers parser_, nested_parser_;
+  Logfmt logfmt_;
+  std::string escaped_, json_;
+};
+
+}  // namespace flexi::formats::logs

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parser_choice.hpp"
+
+#include <algorithm>
+
+#include "formats/csv_parser.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::formats {
+
+using core::Result;
+using namespace std::string_view_literals;
+
+namespace {
+
+/// The first lines, decoded.
+std::vector<std::string> first_lines(std::string_view head, const TextForm& form, std::size_t count) {
+  std::vector<std::string> lines;
+  std::string buffer;
+  for (head.remove_prefix(form.start.mark_bytes); lines.size() < count && !head.empty();) {
+    const auto line = head.substr(0, form.find_line_end(head, 0));
+    lines.emplace_back(runtime::trimmed(form.decode(line, buffer).value_or("")));
+    head.remove_prefix(line.size());
+  }
+  return lines;
+}
+
+bool looks_like_table(const std::vector<std::string>& lines) {
+  if (lines.size() < 3 || lines.front().find_first_of("0123456789{[=:") != std::string::npos) return false;
+  return std::ranges::any_of(",;\t"sv, [&](char delimiter) {
+    const auto count = std::ranges::count(lines.front(), delimiter);
+    return count > 0 && std::ranges::all_of(lines, [&](auto& line) { return std::ranges::count(line, delimiter) == count; });
+  });
+}
+
+/// What a text that is read as lines seems to be.
+Format apparent_format(std::string_view head, const TextForm& form, std::string_view path) {
+  const auto lines = first_lines(head, form, 3);
+  const auto first = lines.empty() ? "" : lines.front();
+  if (first == "[" || first == "{" || (first.starts_with("[{") && (lines.size() == 1 || !first.ends_with(']')))) return Format::json;
+  if (is_table(format_of_path(path))) return format_of_path(path);
+  return looks_like_table(lines) ? Format::csv : Format::lines;
+}
+
+Result<void> choose_table(ParserChoice& choice, std::string_view head, More more, Format format, const ReadOptions& options) {
+  const bool is_whole = head.size() < kHeadBytes;
+  FLEXI_TRY(auto layout, detect_layout(head, is_whole ? more : More::coming, choice.form, format, options));
+  if (layout.names.empty() && !is_whole)
+    return core::invalid_argument("the first row does not end within 256 KiB: is this a CSV file, and are its quotes closed?");
+  const bool has_row = choice.form.find_line_end(head, layout.data_begin) != head.npos;
+  if (layout.names.empty() || (!has_row && is_whole && more != More::none)) return core::ok();
+  choice.data_begin = layout.data_begin;
+  choice.notice = layout.notice;
+  FLEXI_TRY(choice.parser, make_csv_parser(choice.form, std::move(layout), options));
+  return core::ok();
+}
+
+}  // namespace
+
+Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options, std::string_view path, bool resumes) {
+  if (options.format == "auto") {
+    FLEXI_TRY(check_extension(path));
+  }
+  ParserChoice choice{.form = TextForm::of(head, options.charset)};
+  choice.data_begin = choice.form.start.mark_bytes;
+  const bool is_all_there = more == More::none || head.size() >= kHeadBytes;
+  if (is_table(format)) {
+    FLEXI_TRY(choose_table(choice, head, more, format, options));
+  } else if (format == Format::json) {
+    const bool has_value = head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
+    if (has_value || is_all_there) choice.parser = make_json_parser(choice.form, head, resumes);
+  } else {
+    // In logs and pipes, lone CRs usually redraw a progress line.
+    const bool has_feed = head.find('\n') != head.npos;
+    if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
+    if (!has_feed && !is_all_there && (options.follow || more == More::coming || choice.form.line_end != '\r')) return choice;
+    choice.parser = options.multiline == "no" ? make_line_parser(choice.form) : make_multiline_parser(choice.form, options.multiline == "time");
+    const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
+    if (apparent != Format::lines)
+      choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
+                      ", but is read line by line (add ?format=" + std::string(name_of(apparent)) + ", or ?format=lines to silence this)";
+  }
+  return choice;
+}
+
+}  // namespace flexi::formats

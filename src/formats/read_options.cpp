@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/read_options.hpp"
+
+#include "formats/csv_parser.hpp"
+#include "runtime/text/charset.hpp"
+
+namespace flexi::formats {
+
+void ReadOptions::describe(runtime::OptionVisitor& v) {
+  v.field("follow", follow, "Wait for more lines and new files, as tail -F does");
+  v.field("format", format, "lines (the default), jsonl, json, csv, tsv, or auto: by each file's extension", {.one_of = kFormatNames});
+  v.field("charset", charset, "The encoding, such as windows-1252; UTF-8 and UTF-16 are detected");
+  v.field("multiline", multiline,
+          "Lines: no, or yes, which keeps a stack trace with the line before it, or time, which starts a message only at a line with a time of day",
+          {.one_of = "no, yes, time"});
+  v.field("delimiter", delimiter, "CSV: the character between cells, or tab; detected by default");
+  v.field("header", header, "CSV: whether the first row names the columns");
+  v.field("skip", skip, "CSV: the number of lines above the table; -1 detects a title", {.least = -1, .most = 1000});
+  v.field("columns", columns, "CSV: column names, separated by commas, which replace those of the header");
+  v.field("quotes", quotes, "CSV: whether cells may be quoted; with no, quotation marks are ordinary characters");
+  v.field("types", types, "CSV: typed columns, as in total:number,paid:boolean; the types are text, number, integer, boolean, date and json");
+  cells.describe(v);
+}
+
+core::Result<void> ReadOptions::check() const {
+  if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
+    return core::invalid_argument("the charset " + charset + " is unknown: use a name such as iso-8859-1 or windows-1252; UTF-8 and UTF-16 are detected");
+  FLEXI_TRY(parse_delimiter(delimiter));
+  FLEXI_TRY(parse_cell_types(types));
+  const bool has_csv_options = !(delimiter + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header || !quotes || skip >= 0;
+  if (has_csv_options && format != "auto" && !is_table(format_named(format, {})))
+    return core::invalid_argument("has options for CSV, but another format: add format=csv");
+  if (const auto named = format_named(format, {}); multiline != "no" && (is_table(named) || named == Format::json))
+    return core::invalid_argument("option multiline applies only to lines");
+  return cells.check();
+}
+
+}  // namespace flexi::formats

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "formats/file_format.hpp"
+#include "runtime/text/cell_values.hpp"
+
+namespace flexi::formats {
+
+struct ReadOptions {
+  bool follow = false;
+  std::string format{}, charset{};
+  std::string multiline = "no";
+  std::string delimiter{}, columns{}, types{};
+  bool header = true, quotes = true;
+  std::int64_t skip = -1;  ///< negative: detected
+  runtime::CellOptions cells{};
+
+  void describe(runtime::OptionVisitor& v);
+  /// @return invalid_argument
+  core::Result<void> check() const;
+};
+
+}  // namespace flexi::formats
