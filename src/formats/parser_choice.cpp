@@ -5,6 +5,7 @@
 
 #include "formats/csv_parser.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/cell_format.hpp"
 
 namespace flexi::formats {
 
@@ -51,6 +52,7 @@ Result<void> choose_table(ParserChoice& choice, std::string_view head, More more
   if (layout.names.empty() || (!has_row && is_whole && more != More::none)) return core::ok();
   choice.data_begin = layout.data_begin;
   choice.notice = layout.notice;
+  if (options.cells.decimal.empty() && layout.may_have_decimal_commas()) choice.cell_format += runtime::cell_format_of({.decimal = "strict"});
   FLEXI_TRY(choice.parser, make_csv_parser(choice.form, std::move(layout), options));
   return core::ok();
 }
@@ -63,6 +65,7 @@ Result<ParserChoice> choose_parser(std::string_view head, More more, Format form
   }
   ParserChoice choice{.form = TextForm::of(head, options.charset)};
   choice.data_begin = choice.form.start.mark_bytes;
+  choice.cell_format = runtime::cell_format_of(options.cells);
   const bool is_all_there = more == More::none || head.size() >= kHeadBytes;
   if (is_table(format)) {
     FLEXI_TRY(choose_table(choice, head, more, format, options));

@@ -15,6 +15,7 @@ struct ParserChoice {
   TextForm form{};
   std::size_t data_begin = 0;  ///< the bytes before it are a byte-order mark, a title or a header
   std::string notice{};
+  std::string cell_format{};  ///< core::Origin::cell_format
 };
 
 /// Looks at the start of a text to find its encoding, line ends and layout.

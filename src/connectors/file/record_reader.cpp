@@ -146,6 +146,7 @@ void RecordReader::add(std::string_view value, std::string_view defect, std::int
                       .defect = defect};
   if (needs_dedup_keys_ && !partition.empty()) origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));
   headers_.clear();
+  origin.cell_format = choice_.cell_format;
   const auto content = defect.empty() ? unwrap(value) : std::nullopt;
   if (context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin)) return;
   refused_ = !context_.push();
