@@ -10,6 +10,10 @@
 #include "core/source.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 
+namespace flexi::drivers {
+struct TemplateSupport;
+}
+
 namespace flexi::connectors {
 
 /// What one folder offers, as its `kConnector`. src/apps/flows/endpoints.cpp lists them all.
@@ -34,6 +38,7 @@ struct Connector {
   bool (*reads_changes)(const drivers::Endpoint& from) = nullptr;
   /// Whether this valid source listens for other machines and asks them for no credential. Null: none does.
   bool (*is_open)(const drivers::Endpoint& from) = nullptr;
+  const drivers::TemplateSupport* templates = nullptr;  ///< null: its destination's address can have no template
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.
   std::string_view summary{}, example{}, guarantees{};

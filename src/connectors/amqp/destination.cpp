@@ -90,6 +90,7 @@ class ExchangeDestination final : public core::Destination {
 
   std::string_view routing_key(const core::Outgoing& outgoing) const {
     if (!address_.queue.empty()) return address_.queue;
+    if (!outgoing.target.empty()) return outgoing.target;
     return address_.key.empty() ? outgoing.record.key_bytes() : address_.key;
   }
 

@@ -15,6 +15,7 @@
 #include "connectors/file/file.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/stream_writer.hpp"
+#include "connectors/file/templated_destination.hpp"
 #include "connectors/file/write_options.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
@@ -46,8 +47,9 @@ std::string day_of(std::time_t time) {
 
 class FileDestination final : public core::Destination {
  public:
-  FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder)
-      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), journal_(path_), encoder_(std::move(encoder)) {}
+  FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder, RotationIndex* rotations = nullptr)
+      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), is_one_of_many_(rotations != nullptr), journal_(path_, rotations),
+        encoder_(std::move(encoder)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     FLEXI_TRY(open());
@@ -65,6 +67,7 @@ class FileDestination final : public core::Destination {
     auto result = write_batch(delivery);
     if (result) journal_.unlock();
     else journal_.close();
+    if (is_one_of_many_) release_buffers();
     return result;
   }
 
@@ -85,6 +88,12 @@ class FileDestination final : public core::Destination {
  private:
   core::Error failure() const { return core::unavailable(name_ + " can't be written: " + std::strerror(errno)); }
   std::filesystem::path folder() const { return std::filesystem::path(path_).parent_path() / "."; }
+
+  void release_buffers() {
+    std::string().swap(text_);
+    ids_ = std::vector<std::uint64_t>();
+    ends_ = std::vector<Prefix>();
+  }
 
   /// A file with a journal may end in an interrupted batch, which only a delivery can repair.
   Result<void> check_foreign_content() const {
@@ -256,6 +265,7 @@ class FileDestination final : public core::Destination {
 
   const std::string path_, name_;
   const WriteOptions options_;
+  const bool is_one_of_many_;
   Journal journal_;
   LineEncoder encoder_;
   std::optional<StreamWriter> stream_;  ///< set if the output is not a regular file
@@ -282,6 +292,12 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   auto encoder = options.make_encoder(to.path);
   if (!encoder) return to.wrong(encoder.error().message);
   return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options, std::move(encoder).value()));
+}
+
+Result<std::unique_ptr<core::Destination>> make_target_file(const std::string& path, const WriteOptions& options, RotationIndex& rotations) {
+  auto encoder = options.make_encoder(path);
+  if (!encoder) return core::invalid_argument(path + ": " + encoder.error().message);
+  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(path, "file:" + path, options, std::move(encoder).value(), &rotations));
 }
 
 }  // namespace flexi::connectors::file

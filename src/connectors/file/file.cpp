@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "connectors/file/checkpoint.hpp"
+#include "connectors/file/templated_destination.hpp"
 
 namespace flexi::connectors::file {
 
@@ -28,6 +29,7 @@ const Connector kConnector{
     .describe_checkpoint = describe_marks,
     .placement = Connector::Placement::host,
     .can_peek = true,
+    .templates = &kTemplates,
     .summary = "Lines, CSV rows or JSON values of a file, a folder or a pattern; - is standard input or output",
     .example = "file:orders.csv?format=csv",
     .guarantees = "Order is kept. Each message is stored once, except on standard input, standard output and pipes, and with once=no."};

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "connectors/file/file_names.hpp"
+#include "connectors/file/rotation_index.hpp"
 #include "runtime/folder_sync.hpp"
 
 namespace flexi::connectors::file {
@@ -33,7 +34,13 @@ bool sync_name(const std::filesystem::path& file) { return runtime::sync_folder(
 
 std::string journal_path(const std::filesystem::path& output) { return output.parent_path() / ("." + output.filename().string() + ".flexiconnect"); }
 
-Journal::Journal(std::string output_path) : output_path_(std::move(output_path)), path_(journal_path(output_path_)) {}
+Journal::Journal(std::string output_path, RotationIndex* rotations)
+    : output_path_(std::move(output_path)), path_(journal_path(output_path_)), rotations_(rotations) {}
+
+std::vector<std::string> Journal::rotated_files() const {
+  const auto status = rotations_ ? status_of(journal_) : std::nullopt;
+  return status ? rotations_->rotated_from(output_path_, status->modified) : rotated_from(output_path_);
+}
 
 core::Error Journal::failure() const {
   return core::unavailable(path_ + ", which prevents duplicates, can't be written: " + std::strerror(errno) + " (to write without it, add ?once=no)");
@@ -104,7 +111,7 @@ Result<void> Journal::recover_last(const Redelivered& redelivered) {
   auto& last = entries_.back();
   auto& intent = last.intent;
   const auto is_its_file = [&intent](const std::string& path) { return fingerprint(identity_of(path)) == intent.file; };
-  const auto candidates = is_its_file(output_path_) ? std::vector{output_path_} : rotated_from(output_path_);
+  const auto candidates = is_its_file(output_path_) ? std::vector{output_path_} : rotated_files();
   const auto path = std::find_if(candidates.begin(), candidates.end(), is_its_file);
   const OpenFile output(path == candidates.end() ? -1 : ::open(path->c_str(), O_RDONLY | O_CLOEXEC));
   if (!output) return core::ok();
@@ -141,7 +148,8 @@ Result<void> Journal::recover_last(const Redelivered& redelivered) {
 /// Deleting or emptying the output allows its records to be written again.
 Result<void> Journal::forget_removed_batches() {
   std::map<std::uint64_t, std::int64_t> sizes;
-  auto paths = rotated_from(output_path_);
+  const auto is_in_output = [file = fingerprint(identity_of(output_path_))](const Entry& entry) { return entry.intent.file == file; };
+  auto paths = std::ranges::all_of(entries_, is_in_output) ? std::vector<std::string>() : rotated_files();
   paths.push_back(output_path_);
   for (auto& path : paths)
     if (const OpenFile file(::open(path.c_str(), O_PATH | O_CLOEXEC)); file) sizes[fingerprint(identity_of(file))] = size_of(file);

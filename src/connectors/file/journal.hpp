@@ -25,6 +25,8 @@
 
 namespace flexi::connectors::file {
 
+class RotationIndex;
+
 std::string journal_path(const std::filesystem::path& output);
 
 /// Lifetime/threads: one thread; all other calls are made between lock() and unlock()
@@ -36,7 +38,8 @@ class Journal {
     bool contains(std::uint64_t offset, std::int64_t accepted_at) const { return first <= offset && offset < end && accepted_at <= accepted_until; }
   };
 
-  explicit Journal(std::string output_path);
+  /// @param rotations outlives it; null: the folder is listed whenever necessary
+  explicit Journal(std::string output_path, RotationIndex* rotations = nullptr);
 
   /// Takes the lock, reads the intents of other processes and recovers an interrupted batch.
   core::Result<void> lock(const Redelivered& redelivered);
@@ -69,9 +72,11 @@ class Journal {
   core::Result<void> rewrite();
   void index(const Intent& intent);
   void reindex();
+  std::vector<std::string> rotated_files() const;
   core::Error failure() const;
 
   const std::string output_path_, path_;
+  RotationIndex* const rotations_;
   OpenFile journal_;
   std::int64_t end_ = 0;  ///< how much of the journal `entries_` covers
   std::vector<Entry> entries_;

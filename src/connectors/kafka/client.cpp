@@ -65,7 +65,7 @@ Client::~Client() {
   const bool in_group = events_->callbacks.rebalanced != nullptr;
   if (events_->callbacks.delivered) rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT | RD_KAFKA_PURGE_F_NON_BLOCKING);
   events_->callbacks = {};
-  topic_.reset();
+  topics_.clear();
   std::packaged_task<void()> close([handle = handle_, in_group, events = std::move(events_)] {
     if (in_group) rd_kafka_consumer_close(handle);
     rd_kafka_destroy(handle);
@@ -98,7 +98,15 @@ Result<void> Client::open(rd_kafka_type_t type, Callbacks callbacks) {
   if (!handle_) return core::invalid_argument(address_.name + ": " + reason);
   static_cast<void>(conf.release());  // owned by the handle
   rd_kafka_poll(handle_, 0);          // produces the first OAUTHBEARER token
-  topic_.reset(rd_kafka_topic_new(handle_, address_.topic.c_str(), nullptr));
+  return select_topic(address_);
+}
+
+Result<void> Client::select_topic(const Address& address) {
+  address_.name = address.name;
+  address_.topic = address.topic;
+  auto& topic = topics_[address_.topic];
+  if (!topic) topic.reset(rd_kafka_topic_new(handle_, address_.topic.c_str(), nullptr));
+  topic_ = topic.get();
   if (!topic_) return error_of(RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION);
   return core::ok();
 }

@@ -24,7 +24,7 @@ inline std::span<const rd_kafka_topic_partition_t> elements_of(const rd_kafka_to
   return {list.elems, static_cast<std::size_t>(list.cnt)};
 }
 
-/// A librdkafka handle for one topic, with the errors that it has reported.
+/// A librdkafka handle for one topic at a time, with the errors that it has reported.
 /// Lifetime/threads: one thread, on which the callbacks run too. Destruction takes a bounded time and runs no callbacks
 class Client {
  public:
@@ -43,8 +43,10 @@ class Client {
   static core::Result<std::string> probe(const Address& address);
 
   core::Result<void> open(rd_kafka_type_t type, Callbacks callbacks);
+  /// Later calls concern this topic. The handles of earlier ones are kept, because they hold a producer's sequence numbers.
+  core::Result<void> select_topic(const Address& address);
   rd_kafka_t* handle() const { return handle_; }
-  rd_kafka_topic_t* topic() const { return topic_.get(); }
+  rd_kafka_topic_t* topic() const { return topic_; }
   const Address& address() const { return address_; }
   /// The effective value of a numeric property.
   std::size_t number(const char* property) const;
@@ -68,10 +70,11 @@ class Client {
   struct Events;
   std::string login_advice() const;
 
-  const Address address_;
+  Address address_;
   std::unique_ptr<Events> events_;
   rd_kafka_t* handle_ = nullptr;
-  Owned<rd_kafka_topic_t> topic_;
+  std::map<std::string, Owned<rd_kafka_topic_t>> topics_;
+  rd_kafka_topic_t* topic_ = nullptr;
 };
 
 }  // namespace flexi::connectors::kafka

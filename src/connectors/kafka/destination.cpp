@@ -1,19 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes batches to a topic, once and in order per key.
-//
-// Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone can retry it without
-//   duplicates; the next call waits for it. A record is rejected only if Kafka refused it in a request of its own.
-//   In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
-// Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
-
-#include <algorithm>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "connectors/kafka/kafka.hpp"
-#include "connectors/kafka/producer.hpp"
-#include "connectors/kafka/recovery.hpp"
+#include "connectors/kafka/topic_writer.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -21,195 +11,33 @@ using core::Result;
 
 namespace {
 
-constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(1'000);  ///< the rest is for a last metadata request
-constexpr std::chrono::seconds kRefreshInterval{30}, kRefreshTimeout{1}, kLastRoundStart{2};
-
-bool is_too_large(rd_kafka_resp_err_t code) { return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE; }
-
-/// Whether the record failed only because another request had.
-bool is_consequence(rd_kafka_resp_err_t code) {
-  return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT || code == RD_KAFKA_RESP_ERR__FATAL ||
-         code == RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
-}
-
 class KafkaDestination final : public core::Destination {
  public:
-  KafkaDestination(Address address, bool keep_event_times, bool may_use_transactions)
-      : address_(std::move(address)), keep_event_times_(keep_event_times), may_use_transactions_(may_use_transactions) {}
+  explicit KafkaDestination(TopicWriter::Options options) : writer_(std::move(options)) {}
 
-  /// Kafka counts its own epochs, so the token is not needed.
-  void set_fence(std::string_view writer, std::uint64_t) override {
-    if (may_use_transactions_) address_.properties["transactional.id"] = "flexiconnect-" + std::string(writer);
-  }
+  void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    if (auto offsets = parse_checkpoint(checkpoint)) {
-      recovery_.resume(std::move(*offsets));
-      return core::ok();
-    }
-    FLEXI_TRY(connect(Clock::now() + kDeliveryTimeout));
-    recovery_.start_at(ends_);
+    auto offsets = parse_checkpoint(checkpoint);
+    if (!offsets) return writer_.start_at_end(Clock::now() + TopicWriter::kDeliveryTimeout);
+    writer_.recovery().resume(std::move(*offsets));
     return core::ok();
   }
 
-  std::string checkpoint() const override { return format_checkpoint(recovery_.checkpoint()); }
+  std::string checkpoint() const override { return format_checkpoint(writer_.recovery().checkpoint()); }
   std::size_t max_batch_records() const override { return kMaxBatchRecords; }
-  Result<std::string> probe() override { return Client::probe(address_); }
-
-  Result<void> deliver(const core::Delivery& delivery) override {
-    const auto started = Clock::now(), deadline = started + kDeliveryTimeout;
-    FLEXI_TRY(finish_late_round(deadline));
-    if (delivery.writer.empty()) recovery_.expect_repeats();
-    bool checked = false;
-    for (auto rest = delivery.records; !rest.empty();) {
-      if (rest.size() < delivery.records.size() && Clock::now() > started + kLastRoundStart) return core::ok();
-      if (!std::exchange(checked, true) || !producer_) {
-        FLEXI_TRY(connect(deadline));
-        FLEXI_TRY(recovery_.mark_stored(rest, *producer_, deadline));
-      }
-      FLEXI_TRY(send_round(rest, deadline));
-      while (!rest.empty() && rest.front().finished()) rest = rest.subspan(1);
-    }
-    event_times_refused_ = false;
-    recovery_.on_delivered(delivery.records, ends_);
-    return core::ok();
-  }
+  Result<std::string> probe() override { return Client::probe(writer_.address()); }
+  Result<void> deliver(const core::Delivery& delivery) override { return writer_.deliver(delivery, Clock::now()); }
 
  private:
-  Result<void> connect(Clock::time_point deadline) {
-    if (!producer_) {
-      auto producer = std::make_unique<Producer>(address_);
-      FLEXI_TRY(producer->open());
-      producer_ = std::move(producer);
-      connected_ = is_fencing_ = false;
-    }
-    if (!connected_) {
-      FLEXI_TRY(producer_->is_transactional() && !is_fencing_ ? fence_former_producers(deadline) : core::ok());
-      if (!producer_) return connect(deadline);
-      FLEXI_TRY(ends_, producer_->refresh(deadline));
-    } else if (Clock::now() - refreshed_at_ < kRefreshInterval) {
-      return core::ok();
-    } else if (auto ends = producer_->refresh(std::min(deadline, Clock::now() + kRefreshTimeout))) {
-      ends_ = std::move(ends).value();  // finds new partitions, and keeps the checkpoint recent in those that we do not write to
-    }
-    connected_ = true;
-    refreshed_at_ = Clock::now();
-    return core::ok();
-  }
-
-  /// Drops the producer if another is needed.
-  Result<void> fence_former_producers(Clock::time_point deadline) {
-    FLEXI_TRY(producer_->client().partition_count(deadline));  // for its clearer errors
-    auto done = producer_->init_transactions(deadline);
-    is_fencing_ = done.has_value();
-    if (done || done.error().kind == core::ErrorKind::deadline_exceeded) return done;
-    producer_.reset();
-    if (done.error().kind != core::ErrorKind::unimplemented) return done;
-    address_.properties.erase("transactional.id");
-    return core::ok();
-  }
-
-  bool sends_event_time(const core::Outgoing& outgoing) const {
-    return keep_event_times_ && !event_times_refused_ && outgoing.record.event_time > core::Timestamp{};
-  }
-
-  Result<void> send_round(std::span<core::Outgoing> records, Clock::time_point deadline) {
-    round_.clear();
-    const auto now = std::chrono::system_clock::now();
-    for (auto& outgoing : records) {
-      if (outgoing.finished()) continue;
-      if (round_.size() == round_limit_ || !producer_->add(outgoing, sends_event_time(outgoing) ? outgoing.record.event_time : now)) break;
-      round_.push_back(&outgoing);
-    }
-    const bool complete = producer_->wait(deadline);
-    const auto reports = producer_->reports();
-    for (std::size_t i = 0; i < reports.size(); ++i) round_[i]->stored = !reports[i].error && (complete || !producer_->is_transactional());
-    if (complete) return end_round();
-    auto error = producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
-    error.sent = core::Sent::maybe;
-    return error;
-  }
-
-  Result<void> finish_late_round(Clock::time_point deadline) {
-    if (!producer_ || producer_->reports().empty()) return core::ok();
-    round_.clear();
-    if (!producer_->wait(deadline)) return producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
-    for (const auto& report : producer_->reports())
-      if (!report.error) recovery_.on_late_acknowledgement(report.id);
-    return end_round();
-  }
-
-  Result<void> end_round() {
-    const Producer::Report* cause = nullptr;
-    bool maybe_stored = false;
-    for (const auto& report : producer_->reports()) {
-      if (report.error) {
-        if (!cause || (is_consequence(cause->error) && !is_consequence(report.error))) cause = &report;
-        maybe_stored |= report.maybe_stored;
-      } else if (report.offset >= 0) {
-        ends_[report.partition] = report.offset + 1;
-      }
-    }
-    if (!cause) {
-      producer_->end_round();
-      round_limit_ = std::min(round_limit_ * 2, kMaxBatchRecords);
-      return core::ok();
-    }
-    auto result = handle_failure(*cause);
-    if (!result && maybe_stored) result.error().sent = core::Sent::maybe;
-    if (!result || maybe_stored) recovery_.on_unknown_outcome();
-    producer_.reset();
-    return result;
-  }
-
-  /// Kafka refuses a request as a whole. Unless it held a single record, the records are sent again in smaller requests.
-  /// @return an Error if the failure concerns the destination
-  Result<void> handle_failure(const Producer::Report& cause) {
-    auto& client = producer_->client();
-    if (cause.error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP && !std::exchange(event_times_refused_, true)) return core::ok();
-    if (!is_too_large(cause.error) && cause.error != RD_KAFKA_RESP_ERR_INVALID_RECORD) return client.error_of(cause.error);
-
-    const auto reports = producer_->reports();
-    const auto request_limit = client.number("batch.size");
-    std::size_t refused = 0, bytes = 0, shared_request_bytes = 0;
-    for (const auto& report : reports) {
-      if (report.partition != cause.partition || report.error != cause.error) continue;
-      bytes += report.bytes;
-      if (++refused > 1 && bytes <= request_limit) shared_request_bytes = bytes;
-    }
-    if (refused == 1 && !round_.empty()) round_[static_cast<std::size_t>(&cause - reports.data())]->reject(client.error_of(cause.error));
-    // The topic's limit is learnt by trial, because reading its configuration requires a further permission.
-    if (is_too_large(cause.error) && shared_request_bytes > 0) address_.properties["batch.size"] = std::to_string(shared_request_bytes / 2);
-    else round_limit_ = 1;
-    return core::ok();
-  }
-
-  Address address_;
-  const bool keep_event_times_, may_use_transactions_;
-  Recovery recovery_;
-  std::unique_ptr<Producer> producer_;
-  bool connected_ = false;  ///< the producer has found the topic
-  bool is_fencing_ = false;  ///< it has initialised its transactions
-  Clock::time_point refreshed_at_{};
-  Offsets ends_;                        ///< after the last acknowledged record of each partition
-  std::vector<core::Outgoing*> round_;  ///< parallel to Producer::reports(); empty for a round of an earlier call
-  std::size_t round_limit_ = kMaxBatchRecords;
-  bool event_times_refused_ = false;  ///< the rest of this batch gets the current time
+  TopicWriter writer_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
-  std::string compression = "none", timestamp = "source";
-  bool transactions = true;
-  FLEXI_TRY(auto address, Address::parse(to, [&](runtime::OptionVisitor& v) {
-              v.field("compression", compression, "How requests are compressed", {.one_of = "none, gzip, snappy, lz4, zstd"});
-              v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source", {.one_of = "source, now"});
-              v.field("transactions", transactions, "In a cluster, write in transactions where the login permits them, which fences a former owner");
-            }));
-  address.properties["compression.codec"] = compression;
-  address.properties["isolation.level"] = "read_uncommitted";  // our records may follow another producer's open transaction
-  return std::unique_ptr<core::Destination>(std::make_unique<KafkaDestination>(std::move(address), timestamp == "source", transactions));
+  FLEXI_TRY(auto options, TopicWriter::Options::of(to));
+  return std::unique_ptr<core::Destination>(std::make_unique<KafkaDestination>(std::move(options)));
 }
 
 }  // namespace flexi::connectors::kafka

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "connectors/connector.hpp"
+#include "drivers/endpoint/targets.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -12,5 +13,6 @@ extern const Connector kConnector;
 
 core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
 core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
+core::Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern);
 
 }  // namespace flexi::connectors::kafka

@@ -75,6 +75,13 @@ TEST(KafkaRecovery, CheckpointFormat) {
   for (const auto* text : {"", "0", "0:1 1:", "0-1", "0:1 x"}) EXPECT_FALSE(parse_checkpoint(text)) << text;
 }
 
+TEST(KafkaRecovery, CheckpointFormatOfATemplate) {
+  constexpr std::string_view kStored = "orders.de 0:17 1:4\norders.fr 0:0\n";
+  const auto destination = make_templated_destination(drivers::Endpoint::parse("kafka://one/orders.x").value(), {{"orders.", ""}});
+  ASSERT_TRUE(destination.value()->resume(kStored));
+  EXPECT_EQ(destination.value()->checkpoint(), kStored);
+}
+
 TEST(KafkaRecovery, HoldsTheCheckpointUntilAnInterruptedBatchHasPassed) {
   const Offsets before{{0, 10}}, after{{0, 20}};
   std::vector<core::Outgoing> half_batch(kMaxBatchRecords / 2);

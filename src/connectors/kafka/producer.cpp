@@ -33,6 +33,14 @@ Result<void> Producer::open() {
   return client_.open(RD_KAFKA_PRODUCER, {.delivered = [this](const rd_kafka_message_t& message) { on_delivery(message); }});
 }
 
+Result<void> Producer::select_topic(const Address& address) {
+  other_topics_[client_.address().topic] = std::move(partitions_);
+  partitions_ = std::move(other_topics_[address.topic]);
+  other_topics_.erase(address.topic);
+  round_number_ = std::random_device()();  // topics that take turns would otherwise always meet the same partitions
+  return client_.select_topic(address);
+}
+
 Result<void> Producer::init_transactions(Clock::time_point deadline) {
   const Owned<rd_kafka_error_t> error(rd_kafka_init_transactions(client_.handle(), milliseconds_until(deadline)));
   if (!error) return core::ok();

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "connectors/kafka/client.hpp"
@@ -31,6 +33,10 @@ class Producer {
   explicit Producer(const Address& address);
 
   core::Result<void> open();
+  /// Between rounds only.
+  core::Result<void> select_topic(const Address& address);
+  std::size_t topic_count() const { return other_topics_.size() + 1; }
+  bool knows_partitions() const { return !partitions_.empty(); }
   Client& client() { return client_; }
   bool is_transactional() const { return client_.address().properties.contains("transactional.id"); }
   /// Fences earlier producers with the same id, and settles their open transaction. Required before refresh(); a call that times out can be repeated.
@@ -56,6 +62,7 @@ class Producer {
 
   Client client_;
   std::vector<Sequence> partitions_;
+  std::map<std::string, std::vector<Sequence>> other_topics_;
   std::size_t round_number_;  ///< selects the partition of keyless records
   std::vector<Report> reports_;
   std::size_t in_flight_ = 0;

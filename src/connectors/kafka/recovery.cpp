@@ -54,7 +54,7 @@ std::optional<Offsets> parse_checkpoint(std::string_view text) {
   return offsets;
 }
 
-Recovery::Recovery() : created_at_(std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now())) {}
+Recovery::Recovery(Timestamp created_at) : created_at_(std::chrono::floor<std::chrono::milliseconds>(created_at)) {}
 
 void Recovery::resume(Offsets checkpoint) {
   checkpoint_ = std::move(checkpoint);
@@ -63,6 +63,12 @@ void Recovery::resume(Offsets checkpoint) {
 }
 
 void Recovery::start_at(Offsets ends) { checkpoint_ = std::move(ends); }
+
+void Recovery::forget_ids() {
+  scan_.reset();
+  stored_ = IdSet();
+  checkpoint_known_since_ = tail_known_since_ = kNever;
+}
 
 void Recovery::on_unknown_outcome() {
   checkpoint_known_since_ = kNever;
@@ -158,10 +164,7 @@ Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Produc
     FLEXI_TRY(scan.scanner->open(starts, ends));
     for (const auto& outgoing : records) scan.wanted.insert(digest_of(outgoing.id));
   }
-  if (stored_.size() + kTailRecords > kMaxStoredIds) {
-    stored_.clear();
-    checkpoint_known_since_ = tail_known_since_ = kNever;
-  }
+  if (stored_.size() + kTailRecords > kMaxStoredIds) forget_ids();
   scan_ = std::move(scan);
   return core::ok();
 }

@@ -30,11 +30,16 @@ std::optional<Offsets> parse_checkpoint(std::string_view text);
 /// Lifetime/threads: one thread, except for the constructor
 class Recovery {
  public:
-  Recovery();
+  explicit Recovery(core::Timestamp created_at = std::chrono::system_clock::now());
 
   void resume(Offsets checkpoint);
   /// Starts without a checkpoint, at the topic's end offsets.
   void start_at(Offsets ends);
+  /// An earlier checkpoint proves that no record is in doubt, although it has no offsets for this topic.
+  void set_covered() { had_checkpoint_ = true; }
+  std::size_t known_ids() const { return stored_.size(); }
+  /// Frees their memory; they are scanned for again if necessary.
+  void forget_ids();
   /// There is no journal, so any record may repeat one of the newest in the topic.
   void expect_repeats() { expects_repeats_ = true; }
   const Offsets& checkpoint() const { return checkpoint_; }

@@ -225,7 +225,7 @@ Result<void> Connection::write() {
   return check(mosquitto_loop_write(client_.get(), 1));
 }
 
-Result<int> Connection::publish(const core::Record& record, bool retain) {
+Result<int> Connection::publish(const std::string& topic, const core::Record& record, bool retain) {
   // The library would silently clear the flag.
   if (retain && !retain_available_) return core::unavailable(server_.name + ": the server does not retain messages (enable that, or remove ?retain=yes)");
   Properties properties;
@@ -234,9 +234,10 @@ Result<int> Connection::publish(const core::Record& record, bool retain) {
   }
   const auto value = record.value_bytes();
   int number = 0;
-  const auto error =
-      mosquitto_publish_v5(client_.get(), &number, server_.topic.c_str(), static_cast<int>(value.size()), value.data(), 1, retain, properties.get());
+  const auto error = mosquitto_publish_v5(client_.get(), &number, topic.c_str(), static_cast<int>(value.size()), value.data(), 1, retain, properties.get());
   if (error == MOSQ_ERR_OVERSIZE_PACKET || error == MOSQ_ERR_PAYLOAD_SIZE) return core::invalid_argument(server_.name + ": " + mosquitto_strerror(error));
+  if (error == MOSQ_ERR_MALFORMED_UTF8 && topic != server_.topic)
+    return core::invalid_argument(server_.name + ": the topic \"" + topic + "\" has a character that MQTT does not allow");
   if (error == MOSQ_ERR_QOS_NOT_SUPPORTED) return core::unavailable(server_.name + ": the server does not allow QoS 1 (raise its maximum QoS)");
   if (error != MOSQ_ERR_SUCCESS) return core::unavailable(check(error).error().message);
   return number;

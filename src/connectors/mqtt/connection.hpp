@@ -43,7 +43,7 @@ class Connection {
   static core::Result<std::string> probe(Server server);
 
   /// Queues a message. @return its packet id; invalid_argument if this record can never be sent
-  core::Result<int> publish(const core::Record& record, bool retain);
+  core::Result<int> publish(const std::string& topic, const core::Record& record, bool retain);
   core::Result<void> subscribe();
 
   /// Waits until something comes, and hands over what is there.

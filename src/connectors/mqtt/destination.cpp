@@ -74,7 +74,8 @@ class MqttDestination final : public core::Destination, private Listener {
   }
 
   Result<void> publish(core::Outgoing& outgoing) {
-    auto packet_id = connection_->publish(outgoing.record, retain_);
+    topic_ = outgoing.target.empty() ? server_.topic : outgoing.target;
+    auto packet_id = connection_->publish(topic_, outgoing.record, retain_);
     if (packet_id) {
       in_flight_.push_back({&outgoing, packet_id.value()});
       in_flight_bytes_ += outgoing.record.value_bytes().size();
@@ -93,6 +94,8 @@ class MqttDestination final : public core::Destination, private Listener {
       in_flight_bytes_ -= outgoing.record.value_bytes().size();
       if (reason < MQTT_RC_UNSPECIFIED) outgoing.stored = true;
       else if (reason == MQTT_RC_PACKET_TOO_LARGE || reason == MQTT_RC_PAYLOAD_FORMAT_INVALID) outgoing.reject(refusal(server_.name, reason));
+      else if (!outgoing.target.empty() && (reason == MQTT_RC_NOT_AUTHORIZED || reason == MQTT_RC_TOPIC_NAME_INVALID))
+        outgoing.reject(refusal(server_.name + " (topic " + std::string(outgoing.target) + ")", reason));
       else return refusal(server_.name, reason);
       window_ = std::min(window_ + 1, kMaxInFlight);
     }
@@ -106,6 +109,7 @@ class MqttDestination final : public core::Destination, private Listener {
 
   const Server server_;
   const bool retain_;
+  std::string topic_;
   std::deque<InFlight> in_flight_;
   std::size_t in_flight_bytes_ = 0;
   std::size_t window_ = kMaxInFlight;  ///< restarts at 1 after an error, so that retrying a refused record does not repeat its successors

@@ -6,6 +6,8 @@
 //
 // The checkpoint is "CREATED:SEQUENCE": the stream's creation time in nanoseconds, and a sequence up to which it holds no unfinished
 // record. The search begins there. Without a checkpoint, and for by_id records, it begins at the time when the record was accepted.
+//
+// With a template, Server::subject is a filter that matches all targets. They share one stream, and so one order and one checkpoint.
 
 #include <algorithm>
 #include <optional>
@@ -145,12 +147,32 @@ class NatsDestination final : public core::Destination {
   std::optional<IdScan> scan_;
 };
 
+Result<Server> destination_server(const drivers::Endpoint& to) {
+  drivers::nats::CommonOptions options;
+  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  return Server::of(to, std::move(options), Server::Subject::one);
+}
+
+/// "orders.eu-{{ … }}.new" → "orders.*.new"
+std::string filter_of(const drivers::TargetPattern& pattern) {
+  auto filter = pattern.with(" ");
+  for (auto at = filter.find(' '); at != filter.npos; at = filter.find(' ')) {
+    const auto begin = filter.rfind('.', at) + 1;
+    filter.replace(begin, filter.find('.', at) - begin, "*");
+  }
+  return filter;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
-  drivers::nats::CommonOptions options;
-  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  FLEXI_TRY(auto server, Server::of(to, std::move(options), Server::Subject::one));
+  FLEXI_TRY(auto server, destination_server(to));
+  return std::unique_ptr<core::Destination>(std::make_unique<NatsDestination>(std::move(server)));
+}
+
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern) {
+  FLEXI_TRY(auto server, destination_server(to));
+  server.subject = filter_of(pattern);
   return std::unique_ptr<core::Destination>(std::make_unique<NatsDestination>(std::move(server)));
 }
 

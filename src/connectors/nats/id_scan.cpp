@@ -16,6 +16,11 @@ constexpr std::size_t kMaxScannedIds = 2'000'000;
 constexpr std::uint64_t kScanBatch = 2048;
 constexpr std::hash<std::string_view> kHash;
 
+/// Two templates may send one record to two subjects of the same filter, so the subject stays part of its id.
+std::size_t scanned_hash_of(const core::Outgoing& outgoing) {
+  return outgoing.target.empty() ? kHash(outgoing.id) : kHash(std::string(outgoing.id).append("@").append(outgoing.target));
+}
+
 }  // namespace
 
 /// A scan by time begins before the oldest undelivered record was accepted, so it includes whatever a checkpoint would find.
@@ -27,13 +32,13 @@ Result<void> IdScan::mark_stored(Client& client, const std::string& stream, std:
     std::sort(hashes_.begin(), hashes_.end());
     complete_ = true;
   }
-  for (auto& outgoing : records) outgoing.stored = std::binary_search(hashes_.begin(), hashes_.end(), kHash(outgoing.id));
+  for (auto& outgoing : records) outgoing.stored = std::binary_search(hashes_.begin(), hashes_.end(), scanned_hash_of(outgoing));
   return core::ok();
 }
 
 Result<void> IdScan::read(Client& client, const std::string& stream, std::span<const core::Outgoing> records, Clock::time_point deadline) {
   std::vector<std::size_t> wanted;
-  for (const auto& outgoing : records) wanted.push_back(kHash(outgoing.id));
+  for (const auto& outgoing : records) wanted.push_back(scanned_hash_of(outgoing));
   std::sort(wanted.begin(), wanted.end());
 
   FLEXI_TRY(const auto scanner, JetStreamApi(client, deadline).create_scanner(stream, next_));

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "drivers/endpoint/targets.hpp"
+
 namespace flexi::connectors::nats {
 
 namespace {
@@ -17,6 +19,13 @@ std::string describe_sequence(const std::string& checkpoint) {
   return checkpoint.empty() ? "" : "after stream sequence " + checkpoint.substr(checkpoint.rfind(':') + 1);
 }
 
+bool subscribes_to(const drivers::Endpoint& from, const drivers::TargetPattern& pattern) {
+  return pattern.overlaps(from.path.ends_with('>') ? from.path.substr(0, from.path.size() - 1) + "**" : from.path, '.');
+}
+
+constexpr drivers::TemplateSupport kTemplates{
+    .part = "subject", .forbidden = ". *>", .forbidden_first = "$", .destination = make_templated_destination, .is_read_by = subscribes_to};
+
 }  // namespace
 
 const Connector kConnector{
@@ -28,6 +37,7 @@ const Connector kConnector{
     .describe_checkpoint = describe_sequence,
     .placement = Connector::Placement::group,
     .can_peek = true,
+    .templates = &kTemplates,
     .summary = "Messages of a NATS subject, with or without JetStream",
     .example = "nats://host:4222/subject",
     .guarantees = "Order is kept. With JetStream, each message is stored once; with core NATS, messages may be missed or repeated."};

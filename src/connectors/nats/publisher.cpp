@@ -20,6 +20,17 @@ constexpr std::size_t kStorageOverheadBytes = 34;  ///< Source: nats-server, fil
 /// No more is sent once less than this remains, so that the acknowledgements arrive in time.
 constexpr std::chrono::milliseconds kReplyReserve{4'000};
 
+bool subject_matches(std::string_view filter, std::string_view subject) {
+  while (filter != ">") {
+    const auto wanted = filter.substr(0, filter.find('.')), token = subject.substr(0, subject.find('.'));
+    if (wanted != "*" && wanted != token) return false;
+    if (wanted == filter || token == subject) return wanted == filter && token == subject;
+    filter.remove_prefix(wanted.size() + 1);
+    subject.remove_prefix(token.size() + 1);
+  }
+  return true;
+}
+
 }  // namespace
 
 Publisher::Publisher(Client& client, std::string stream, Start start)
@@ -32,6 +43,7 @@ Result<void> Publisher::publish(std::span<core::Outgoing> records, const StreamI
   // The duplicate window covers the whole stream, and the same record may go to several of its subjects.
   const bool only_subject = stream_.empty() || (info.subjects.size() == 1 && info.subjects.front() == client_.server().subject);
   id_suffix_ = only_subject ? std::string_view() : subject_suffix_;
+  stream_subjects_ = info.subjects;
   max_message_bytes_ = std::min<std::uint64_t>(client_.max_message_bytes(), info.max_message_bytes);
   free_messages_ = info.free_messages;
   free_bytes_ = info.free_bytes;
@@ -81,12 +93,12 @@ void Publisher::fill_window() {
 
 /// The last record of the group is one that was sent.
 Publisher::Group Publisher::write_group(std::string_view reply, std::size_t max_records) {
-  const auto& subject = client_.server().subject;
   Group group;
   std::size_t count = 0;
   while (count < unsent_.size() && group.sent < max_records && group.bytes < kMaxGroupBytes) {
     auto& outgoing = unsent_[count++];
     if (outgoing.finished() || !encode(outgoing)) continue;
+    const std::string_view subject = outgoing.target.empty() ? client_.server().subject : outgoing.target;
     const std::uint64_t bytes = kStorageOverheadBytes + subject.size() + headers_.size() + outgoing.record.value_bytes().size();
     // The first record is sent even to a full stream: it may be a duplicate, and otherwise the server states the reason.
     if (std::exchange(sent_any_, true) && (free_messages_ == 0 || bytes >= free_bytes_)) {
@@ -111,6 +123,14 @@ bool Publisher::encode(core::Outgoing& outgoing) {
   const auto too_large = [&](std::string_view what, std::uint64_t bytes, std::uint64_t limit) {
     return core::invalid_argument(server.name + ": " + std::string(what) + " " + std::to_string(bytes) + " bytes, but the limit is " + std::to_string(limit));
   };
+  if (!outgoing.target.empty() && !stream_.empty()) {
+    id_suffix_ = target_suffix_.assign("@").append(outgoing.target);
+    if (!stream_subjects_.empty() && std::ranges::none_of(stream_subjects_, [&](auto& filter) { return subject_matches(filter, outgoing.target); })) {
+      outgoing.reject(core::not_found(server.name + ": the stream " + stream_ + " does not have the subject " + std::string(outgoing.target) +
+                                      ": add it, and replay the message"));
+      return false;
+    }
+  }
   auto encoded = encode_headers(headers_, outgoing.record, {outgoing.id, id_suffix_, expected_stream});
   const auto bytes = headers_.size() + outgoing.record.value_bytes().size();
   if (!encoded) outgoing.reject(std::move(encoded).error());

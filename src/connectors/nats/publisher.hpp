@@ -53,7 +53,7 @@ class Publisher {
   Client& client_;
   const std::string stream_, subject_suffix_;
   Client::Inbox inbox_;
-  std::string headers_;
+  std::string headers_, target_suffix_;
   std::size_t window_;
   bool attribute_replies_;  ///< groups of one
   std::deque<Group> groups_;
@@ -63,6 +63,7 @@ class Publisher {
   // The current call.
   std::span<core::Outgoing> unsent_;
   std::string_view id_suffix_;
+  std::span<const std::string> stream_subjects_;  ///< empty: unknown
   std::uint64_t max_message_bytes_ = 0, free_messages_ = 0, free_bytes_ = 0, last_new_sequence_ = 0;
   bool sent_any_ = false;
   std::optional<core::Error> refusal_;

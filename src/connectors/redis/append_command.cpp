@@ -48,8 +48,24 @@ local function fingerprints_of(record, count) return fingerprints:sub(8 * record
 local function open_list(key) return {key = key, owner = call('GETRANGE', key, '0', '7'), added = {}, next = 9} end
 local function is_foreign(list) return list.owner ~= '' and list.owner ~= pass end
 
+-- Which of this script's fingerprints a list has. For a long list, one pass is cheaper than a search for each.
+local function intersect(value)
+  local has, sub = {}, string.sub
+  for at = 1, #fingerprints, 8 do has[sub(fingerprints, at, at + 7)] = false end
+  for at = 9, #value, 8 do
+    local fingerprint = sub(value, at, at + 7)
+    if has[fingerprint] == false then has[fingerprint] = true end
+  end
+  return has
+end
+
 local function contains(list, fingerprint)
   list.value = list.value or call('GETRANGE', list.key, '0', '-1')
+  if #list.value > 8 * 16385 and #fingerprints > 8 * 256 then
+    list.has = list.has or intersect(list.value)
+    list.matched = list.matched or list.has[fingerprint]
+    return list.has[fingerprint]
+  end
   local found = list.value:find(fingerprint, list.next, true) or list.matched and list.value:find(fingerprint, 9, true)
   if found then list.next, list.matched = found + 8, true end
   return found
@@ -120,8 +136,6 @@ void append_packed(std::string& out, std::uint64_t number) {
   out.append(bytes, sizeof bytes);
 }
 
-void append_fingerprint(std::string& out, std::string_view text) { append_packed(out, XXH3_64bits(text.data(), text.size())); }
-
 }  // namespace
 
 /// Source: Redis cluster specification, "Hash tags"
@@ -133,27 +147,47 @@ std::string key_prefix(std::string_view stream, std::string_view action) {
 }
 
 void AppendCommand::begin_pass() {
-  std::uint8_t token[8];
-  core::fill_random(token);
-  pass_.assign(std::begin(token), std::end(token));
-  highest_sent_.clear();
+  passes_.clear();
+  tracked_ids_ = 0;
 }
 
-/// A source that is reset goes back to earlier positions. Also true once there are too many blocks to keep track of.
-bool AppendCommand::may_repeat_ids() const {
-  constexpr std::size_t kMaxTrackedBlocks = 65'536;
-  return highest_sent_.size() > kMaxTrackedBlocks || std::ranges::any_of(blocks_, [this](const auto& entry) {
-           const auto sent = highest_sent_.find(entry.first);
-           return sent != highest_sent_.end() && entry.second.lowest <= sent->second;
-         });
+/// A source that is reset goes back to earlier positions.
+bool AppendCommand::may_repeat_ids(const Pass& pass) const {
+  return std::ranges::any_of(blocks_, [&pass](const auto& entry) {
+    const auto sent = pass.newest.find(entry.first);
+    if (sent == pass.newest.end() || entry.second.lowest > sent->second.position) return false;
+    return entry.second.lowest < sent->second.position ||
+           std::ranges::any_of(entry.second.at_lowest, [&sent](auto fingerprint) { return sent->second.fingerprints.contains(fingerprint); });
+  });
+}
+
+std::string_view AppendCommand::join_pass(std::string_view stream, std::span<const core::Outgoing> records) {
+  constexpr std::size_t kMaxTrackedIds = 131'072, kMaxTrackedStreams = 16'384;
+  if (tracked_ids_ > kMaxTrackedIds || passes_.size() >= kMaxTrackedStreams) begin_pass();
+  auto& pass = passes_[std::string(stream)];
+  if (pass.token.empty() || records.front().offset < pass.next_offset || may_repeat_ids(pass)) {
+    std::uint8_t token[8];
+    core::fill_random(token);
+    pass = {.token = std::string(std::begin(token), std::end(token))};
+  }
+  for (const auto& [number, block] : blocks_) {
+    auto& newest = pass.newest[number];
+    tracked_ids_ -= newest.fingerprints.size();
+    if (newest.position != block.highest) newest = {.position = block.highest};
+    newest.fingerprints.insert(block.at_highest.begin(), block.at_highest.end());
+    tracked_ids_ += newest.fingerprints.size();
+  }
+  pass.next_offset = records.back().offset + 1;
+  return pass.token;
 }
 
 std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records) {
   for (auto* buffer : {&keys_, &fields_, &runs_, &fingerprints_}) buffer->clear();
   blocks_.clear();
   field_words_ = 0;
-  prefix_ = key_prefix(options_.stream, delivery.action);
-  append_word(keys_, options_.stream);
+  const std::string_view stream = options_.stream.empty() ? records.front().target : options_.stream;
+  prefix_ = key_prefix(stream, delivery.action);
+  append_word(keys_, stream);
   key_count_ = 1;
   add_key("@cursor:", delivery.writer);
   if (!fence_.empty()) add_key("@fence:", delivery.writer);
@@ -162,11 +196,8 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   while (count < std::min(records.size(), kMaxScriptRecords) && fields_.size() < kMaxScriptBytes) add(records[count++], !delivery.writer.empty());
   close_run();
 
-  if (records.front().offset < next_offset_ || may_repeat_ids()) begin_pass();
-  for (const auto& [number, block] : blocks_) highest_sent_[number] = block.highest;
-  next_offset_ = records[count - 1].offset + 1;
-
-  const auto pass = blocks_.empty() ? std::string_view() : pass_;
+  const auto token = join_pass(stream, records.first(count));
+  const auto pass = blocks_.empty() ? std::string_view() : token;
   const auto* starts_batch = records.data() == delivery.records.data() ? "yes" : "no";
   const auto remember = std::to_string(options_.remember.count()), max_length = std::to_string(options_.max_length);
   const auto cursor_lifetime = std::to_string(std::max(options_.remember, kMinCursorLifetime).count());
@@ -193,14 +224,15 @@ void AppendCommand::add(core::Outgoing& outgoing, bool has_writer) {
     outgoing.reject(core::invalid_argument("the message has too many headers: a Redis entry can have " + std::to_string(kMaxEntryFields) + " fields"));
     return;
   }
+  const auto fingerprint = XXH3_64bits(outgoing.id.data(), outgoing.id.size());
   // A replay is by_id, but its first delivery may be in a block.
-  if (has_writer && !outgoing.id_from_caller) run.block_key = block_key(outgoing.id);
+  if (has_writer && !outgoing.id_from_caller) run.block_key = block_key(outgoing.id, fingerprint);
   if (outgoing.by_id || run.block_key == 0) run.id_key = add_key(":", outgoing.id);
   if (run != run_) close_run();
   run_ = run;
   ++run_length_;
   field_words_ += run.words_per_record;
-  append_fingerprint(fingerprints_, outgoing.id);
+  append_packed(fingerprints_, fingerprint);
 }
 
 std::size_t AppendCommand::add_key(std::string_view separator, std::string_view name) {
@@ -208,12 +240,17 @@ std::size_t AppendCommand::add_key(std::string_view separator, std::string_view 
   return ++key_count_;
 }
 
-std::size_t AppendCommand::block_key(std::string_view id) {
+std::size_t AppendCommand::block_key(std::string_view id, std::uint64_t fingerprint) {
   std::uint64_t position = 0;
   if (id.size() != kIdDigits || std::from_chars(id.data(), id.data() + kPositionDigits, position, 16).ptr != id.data() + kPositionDigits) return 0;
   auto& block = blocks_[position >> kBlockBits];
   if (block.key == 0) block.key = add_key("@ids:", std::to_string(position >> kBlockBits));
-  block.lowest = std::min(block.lowest, position), block.highest = std::max(block.highest, position);
+  if (position < block.lowest) block.at_lowest.clear();
+  if (position > block.highest) block.at_highest.clear();
+  block.lowest = std::min(block.lowest, position);
+  block.highest = std::max(block.highest, position);
+  if (position == block.lowest) block.at_lowest.push_back(fingerprint);
+  if (position == block.highest) block.at_highest.push_back(fingerprint);
   return block.key;
 }
 

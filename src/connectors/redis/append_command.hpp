@@ -16,7 +16,8 @@
 //   PREFIX:ID             An empty string for each Outgoing::by_id record.
 //
 // An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random token of the pass that
-// wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its own lists.
+// wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its own lists. Each stream has its own pass.
+// The outputs of one input share a position, so a block may hold more than 2^14 ids.
 
 #include <chrono>
 #include <cstdint>
@@ -24,6 +25,8 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_set>
+#include <vector>
 
 #include "core/destination.hpp"
 
@@ -47,6 +50,7 @@ class AppendCommand {
   void set_fence(std::uint64_t token) { fence_ = std::to_string(token); }
   void set_max_value_bytes(std::size_t bytes) { max_value_bytes_ = bytes; }
   /// Appends one command for the first of `records` to `out`, and rejects those that cannot be an entry.
+  /// They all have the same Outgoing::target.
   /// @return the records that it covers, at least one
   std::span<core::Outgoing> encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records);
 
@@ -61,23 +65,38 @@ class AppendCommand {
   struct Block {
     std::size_t key = 0;
     std::uint64_t lowest = UINT64_MAX, highest = 0;
+    std::vector<std::uint64_t> at_lowest{}, at_highest{};  ///< fingerprints
   };
 
-  bool may_repeat_ids() const;
+  /// The highest position that a pass has sent in a block.
+  struct Newest {
+    std::uint64_t position = 0;
+    std::unordered_set<std::uint64_t> fingerprints{};
+  };
+
+  struct Pass {
+    std::string token{};
+    std::uint64_t next_offset = 0;
+    std::map<std::uint64_t, Newest> newest{};  ///< by block
+  };
+
+  bool may_repeat_ids(const Pass& pass) const;
+  /// Adds the current command to the stream's pass, or begins another. @return its token
+  std::string_view join_pass(std::string_view stream, std::span<const core::Outgoing> records);
   void add(core::Outgoing& outgoing, bool has_writer);
   std::size_t add_key(std::string_view separator, std::string_view name);
-  std::size_t block_key(std::string_view id);
+  std::size_t block_key(std::string_view id, std::uint64_t fingerprint);
   void close_run();
 
   const Options options_;
-  std::string pass_, fence_;
-  std::uint64_t next_offset_ = 0;
+  std::string fence_;
+  std::map<std::string, Pass> passes_;  ///< by stream
+  std::size_t tracked_ids_ = 0;  ///< at least as many as `passes_` holds
   std::string prefix_, key_;
   std::string keys_, fields_;                  ///< encoded words
   std::string runs_, fingerprints_;  ///< packed 8-byte numbers
   std::size_t key_count_ = 0, field_words_ = 0;
   std::map<std::uint64_t, Block> blocks_;
-  std::map<std::uint64_t, std::uint64_t> highest_sent_;  ///< in this pass, by block
   Run run_;
   std::size_t run_length_ = 0;
   std::size_t max_value_bytes_ = SIZE_MAX;

@@ -33,9 +33,11 @@ class RedisDestination final : public core::Destination {
         session_(std::move(server)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    auto result = append(delivery);
-    if (!result) session_.close();
-    return result;
+    const auto started = Clock::now(), deadline = started + kTimeout;
+    if (!session_.server().stream.empty()) return append_or_close(delivery, deadline);
+    return drivers::deliver_by_target(delivery, started + kTimeout / 2, [&](const std::string& stream, const core::Delivery& part) {
+      return append_to_target(stream, part, deadline);
+    });
   }
 
   void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
@@ -43,9 +45,27 @@ class RedisDestination final : public core::Destination {
   Result<std::string> probe() override { return session_.probe(); }
 
  private:
+  Result<void> append_to_target(const std::string& stream, const core::Delivery& delivery, Clock::time_point deadline) {
+    auto result = append_or_close(delivery, deadline);
+    // In a Redis cluster, the previous stream may be on another node.
+    if (!result && result.error().message.starts_with(session_.server().name + ": MOVED ") && !delivery.records.front().finished())
+      result = append_or_close(delivery, deadline);
+    if (result || !reached_script_) return result;
+    result.error().message += " (stream " + stream + ")";
+    if (result.error().kind != core::ErrorKind::invalid_argument) return result;
+    drivers::reject_unfinished(delivery.records, result.error());  // the key holds another data type
+    return core::ok();
+  }
+
+  Result<void> append_or_close(const core::Delivery& delivery, Clock::time_point deadline) {
+    reached_script_ = false;
+    auto result = append(delivery, deadline);
+    if (!result) session_.close();
+    return result;
+  }
+
   /// Scripts are not pipelined: one that succeeded after a failed one would break the order.
-  Result<void> append(const core::Delivery& delivery) {
-    const auto deadline = Clock::now() + kTimeout;
+  Result<void> append(const core::Delivery& delivery, Clock::time_point deadline) {
     if (!session_.is_open()) {
       FLEXI_TRY(session_.open(deadline));
       command_.begin_pass();
@@ -54,6 +74,7 @@ class RedisDestination final : public core::Destination {
     if (std::ranges::any_of(delivery.records, may_be_too_large)) {
       FLEXI_TRY(read_value_limit(deadline));
     }
+    reached_script_ = true;
     auto remaining = delivery.records;
     do {
       const auto sent = command_.encode(session_.output(), delivery, remaining);
@@ -76,16 +97,24 @@ class RedisDestination final : public core::Destination {
 
   AppendCommand command_;
   Session session_;
+  bool reached_script_ = false;  ///< the last error, if any, was not one of connecting
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };
 
-}  // namespace
-
-Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+Result<std::unique_ptr<core::Destination>> destination_for(const drivers::Endpoint& to, std::string stream) {
   DestinationOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(to, options));
+  server.stream = std::move(stream);
   return std::unique_ptr<core::Destination>(std::make_unique<RedisDestination>(std::move(server), options));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) { return destination_for(to, to.path); }
+
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern&) {
+  return destination_for(to, {});
 }
 
 }  // namespace flexi::connectors::redis

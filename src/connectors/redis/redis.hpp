@@ -2,6 +2,7 @@
 #pragma once
 
 #include "connectors/connector.hpp"
+#include "drivers/endpoint/targets.hpp"
 
 namespace flexi::connectors::redis {
 
@@ -10,5 +11,6 @@ extern const Connector kConnector;
 
 core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
 core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
+core::Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern);
 
 }  // namespace flexi::connectors::redis

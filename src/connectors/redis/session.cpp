@@ -98,8 +98,10 @@ Result<Reply> Session::call(std::initializer_list<std::string_view> words, Clock
 Result<std::string> Session::probe() {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   FLEXI_TRY(open(deadline));
-  FLEXI_TRY(const auto type, call({"TYPE", server_.stream}, deadline));
-  if (type.front().text != "stream" && type.front().text != "none") return not_a_stream(server_.name);
+  if (!server_.stream.empty()) {
+    FLEXI_TRY(const auto type, call({"TYPE", server_.stream}, deadline));
+    if (type.front().text != "stream" && type.front().text != "none") return not_a_stream(server_.name);
+  }
   const auto setting = [&](std::string_view name) {
     const auto reply = call({"CONFIG", "GET", name}, deadline);  // hosted servers refuse this
     return std::string(reply && reply.value().size() == 3 ? reply.value()[2].text : "");

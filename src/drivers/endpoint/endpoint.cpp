@@ -6,6 +6,7 @@
 
 #include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/text/url_login.hpp"
@@ -100,9 +101,7 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   return endpoint;
 }
 
-}  // namespace
-
-Result<Endpoint> Endpoint::parse(std::string_view url) {
+Result<Endpoint> parse_masked(std::string_view url) {
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
   auto parsed = parse_expanded(expanded);
   const auto written = runtime::name_of_address(url);
@@ -113,6 +112,19 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
   endpoint.plain_name = endpoint.name;
   if (endpoint.scheme.starts_with("http") || endpoint.scheme.starts_with("ws")) endpoint.name = runtime::mask_secrets(endpoint.name);
   return endpoint;
+}
+
+}  // namespace
+
+Result<Endpoint> Endpoint::parse(std::string_view url) {
+  const runtime::MaskedTemplate masked(url);
+  auto parsed = parse_masked(masked.text);
+  if (!parsed) return core::invalid_argument(masked.unmask(parsed.error().message));
+  auto& endpoint = parsed.value();
+  for (auto* text : {&endpoint.user, &endpoint.password, &endpoint.path, &endpoint.name, &endpoint.plain_name}) *text = masked.unmask(*text);
+  for (auto& host : endpoint.hosts) host = masked.unmask(host);
+  for (auto& option : endpoint.options) option = {masked.unmask(option.first), masked.unmask(option.second)};
+  return parsed;
 }
 
 Result<void> Endpoint::read_options(const runtime::Describe& describe) const {

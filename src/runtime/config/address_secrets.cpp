@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/url_login.hpp"
@@ -23,9 +24,7 @@ bool names_credential(std::string_view parameter) {
   return std::any_of(std::begin(kWords), std::end(kWords), [&name](auto word) { return name.find(word) != name.npos; });
 }
 
-}  // namespace
-
-std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets) {
+std::string mask_plain_address(std::string_view address, std::vector<std::string>* secrets) {
   const auto authority = address.find("://");
   const auto scheme = in_lower_case(address.substr(0, authority));
   if (authority == address.npos || !(scheme.starts_with("http") || scheme.starts_with("ws"))) return without_login(address);
@@ -43,6 +42,13 @@ std::string mask_secrets(std::string_view address, std::vector<std::string>* sec
     at = end;
   }
   return without_login(masked);
+}
+
+}  // namespace
+
+std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets) {
+  const MaskedTemplate masked(address);
+  return masked.unmask(mask_plain_address(masked.text, secrets));
 }
 
 }  // namespace flexi::runtime

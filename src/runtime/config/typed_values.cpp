@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "runtime/config/masked_template.hpp"
+
 namespace flexi::runtime {
 
 std::string_view trimmed(std::string_view text) {
@@ -38,14 +40,22 @@ std::vector<std::string> parse_list(std::string_view given) {
   std::vector<std::string> items;
   std::string item;
   char quote = 0;
-  for (char c : text + ',') {
+  text += ',';
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (const auto length = expression_length(std::string_view(text).substr(at))) {
+      item.append(text, at, length);
+      at += length - 1;
+      continue;
+    }
+    const char c = text[at];
     if (c == quote) quote = 0;
     else if (quote == 0 && (c == '"' || c == '\'') && trimmed(item).empty()) quote = c;
     if (quote != 0 || (c != ',' && c != '\n')) {
       item += c;
       continue;
     }
-    if (auto clean = unquoted(std::exchange(item, {})); !clean.empty()) items.push_back(std::move(clean));
+    const MaskedTemplate masked(std::exchange(item, {}));
+    if (auto clean = masked.unmask(unquoted(masked.text)); !clean.empty()) items.push_back(std::move(clean));
   }
   return items;
 }

@@ -68,7 +68,7 @@ core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, cons
   };
   const auto id = (request.id_scope.empty() ? "" : request.id_scope + ":") + without_dots(request.id.str());
   const auto timestamp = std::to_string(std::time(nullptr));  // of this attempt
-  out.append(peer.method).append(" ").append(peer.target).append(" HTTP/1.1\r\n");
+  out.append(peer.method).append(" ").append(request.target.empty() ? peer.target : request.target).append(" HTTP/1.1\r\n");
   for (const auto& [name, value] : peer.headers) out.append(name).append(": ").append(value).append("\r\n");
   if (peer.access_token) header("Authorization", "Bearer " + peer.access_token());
   header("Host", peer.host);
