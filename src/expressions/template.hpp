@@ -19,6 +19,8 @@ class Template {
 
   /// @return invalid_argument that names the expression and the column
   static core::Result<std::shared_ptr<const Template>> compile(std::string_view text, Escape escape);
+  /// What the expressions in this text pass to origin().
+  static std::vector<std::string> origin_names(std::string_view text);
   virtual ~Template() = default;
 
   /// @param entry without an envelope

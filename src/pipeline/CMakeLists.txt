@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 flexi_library(flexi_pipeline
   SOURCES admission.cpp appender.cpp backlogs.cpp dead_letters.cpp destination_client.cpp flow.cpp flow_metrics.cpp ids.cpp outgoing_batch.cpp pipeline.cpp progress.cpp receipts.cpp
           reconcile.cpp redelivery_filter.cpp retention.cpp send_batch.cpp send_requests.cpp sender.cpp shape.cpp source_reader.cpp thread_scheduler.cpp
           controls.cpp message_filter.cpp replay.cpp search.cpp waiters.cpp window.cpp write_through.cpp writer.cpp
           assignment.cpp group_filter.cpp membership.cpp reports.cpp stored_replies.cpp supervise_tasks.cpp supervisor.cpp
+          forwarder.cpp lineage.cpp send_outputs.cpp shape_warnings.cpp
   LINKS flexi_content
-  PRIVATE_LINKS flexi_json_codec flexi_sqlite OpenSSL::Crypto PkgConfig::XXHASH)
+  PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH)
 flexi_test(destination_client_test SOURCES destination_client_test.cpp LINKS flexi_pipeline)

@@ -24,7 +24,7 @@ bool frees_id(const Disposition& disposition) {
 }  // namespace
 
 Admission::Admission(Flow& flow, core::Transaction& transaction, Appender& appender, bool write_through)
-    : flow_(flow), transaction_(transaction), appender_(appender), active_(flow.active_cursors()), source_targets_(write_through ? Targets() : active_) {}
+    : flow_(flow), transaction_(transaction), appender_(appender), active_(flow.input_cursors()), source_targets_(write_through ? Targets() : active_) {}
 
 Result<void> Admission::look_up(std::span<const std::string_view> ids) {
   if (ids.empty()) return core::ok();
@@ -131,6 +131,8 @@ Result<bool> Admission::set_aside_conflict(core::Entry entry, const std::string&
 Result<Admission::Verdict> Admission::admit(const CallerMessage& message) {
   const auto entry = core::Entry::decode(message.entry);
   if (active_.empty()) return Verdict{core::unavailable("nothing takes messages of " + flow_.row().action + " any more")};
+  if (entry.expires_at != core::Timestamp{} && flow_.is_for_steps(active_))
+    return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action + ": it has steps, use accepted")};
   if (entry.expires_at != core::Timestamp{} && active_.size() > 1)
     return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action + ": it has several destinations, use accepted")};
 

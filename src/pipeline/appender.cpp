@@ -47,6 +47,7 @@ core::Offset Appender::add(const core::Entry& entry, std::uint64_t digest, const
   batch.add(entry);
   if (entry.text_id.empty()) spans_.add(entry.position_id.position);
   else transaction_.keys.push_back({flow_row_.id, offset, std::string(entry.text_id), digest, targets, now_, entry.expires_at});
+  if (!entry.text_id.empty() && !entry.input_id.empty()) spans_.add(output_position(entry.input_id));  // so that its input finds it
   return offset;
 }
 

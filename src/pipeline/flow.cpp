@@ -52,6 +52,41 @@ Targets Flow::active_cursors() const {
   return active;
 }
 
+Targets Flow::input_cursors() const {
+  std::lock_guard lock(mutex_);
+  Targets destinations;
+  for (const auto& [id, cursor] : cursors_) {
+    if (cursor.row.parked) continue;
+    if (cursor.row.identity.kind == kStepsKind) return {id};
+    destinations.push_back(id);
+  }
+  return destinations;
+}
+
+Targets Flow::destination_cursors() const {
+  auto cursors = active_cursors();
+  std::erase_if(cursors, [this](auto cursor) { return is_for_steps({cursor}); });
+  return cursors;
+}
+
+bool Flow::is_for_steps(const Targets& targets) const {
+  std::lock_guard lock(mutex_);
+  const auto found = targets.size() == 1 ? cursors_.find(targets.front()) : cursors_.end();
+  return found != cursors_.end() && found->second.row.identity.kind == kStepsKind;
+}
+
+std::int64_t Flow::output_room() const {
+  const auto& limits = environment_.limits;
+  const auto destinations = destination_cursors();
+  auto room = limits.max_messages;
+  for (std::lock_guard lock(mutex_); const auto id : destinations) {
+    const auto& counts = cursors_.at(id).row.counts;
+    if (counts.pending_bytes + counts.held_bytes >= limits.max_bytes) return 0;
+    room = std::min(room, limits.max_messages - counts.pending - counts.delayed - counts.dead);
+  }
+  return room;
+}
+
 QuotaStatus Flow::quota() const {
   std::lock_guard lock(mutex_);
   QuotaStatus quota{.action = row_.action};
@@ -68,10 +103,10 @@ QuotaStatus Flow::quota() const {
 }
 
 std::int64_t Flow::least_pending_bytes() const {
+  const auto inputs = input_cursors();
   std::lock_guard lock(mutex_);
   auto least = std::numeric_limits<std::int64_t>::max();
-  for (auto& [id, cursor] : cursors_)
-    if (!cursor.row.parked) least = std::min(least, cursor.row.counts.pending_bytes);
+  for (const auto id : inputs) least = std::min(least, cursors_.at(id).row.counts.pending_bytes);
   return least;
 }
 
@@ -161,13 +196,28 @@ void Flow::evict_cached_batches() {
   }
 }
 
-Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) const {
-  {
-    std::lock_guard lock(mutex_);
-    // The batches of other processes are missing from the cache.
-    const auto cached = std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
-    if (cached != cache_.end() && (*cached)->first <= offset) return *cached;
+/// The batches of other processes are missing from the cache.
+std::shared_ptr<const core::BatchRow> Flow::find_cached(core::Offset offset) const {
+  std::lock_guard lock(mutex_);
+  const auto cached = std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
+  return cached != cache_.end() && (*cached)->first <= offset ? *cached : nullptr;
+}
+
+Result<std::shared_ptr<const core::BatchRow>> Flow::read_for(core::RowId cursor, core::Offset offset) const {
+  constexpr std::size_t kMaxListed = 512;
+  // Only steps make most batches those of another cursor.
+  for (std::size_t limit = 4; !find_cached(offset) && is_for_steps(input_cursors()); limit = std::min(4 * limit, kMaxListed)) {
+    FLEXI_TRY(const auto rows, environment_.journal.list_batches(id_, offset, limit));
+    if (rows.empty()) break;
+    for (const auto& row : rows)
+      if (std::ranges::count(row.targets, cursor) > 0) return read(row.first);
+    offset = rows.back().end;
   }
+  return read(offset);
+}
+
+Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) const {
+  if (auto cached = find_cached(offset)) return cached;
   FLEXI_TRY(auto stored, environment_.journal.read(id_, offset));
   return stored ? std::make_shared<const core::BatchRow>(std::move(*stored)) : nullptr;
 }

@@ -39,9 +39,16 @@ class Flow {
   bool is_paused(core::RowId cursor) const;
   /// The cursors that are not parked.
   Targets active_cursors() const;
+  /// Those that get new records: the cursor of the steps if there is one, and otherwise the destinations.
+  Targets input_cursors() const;
+  Targets destination_cursors() const;
+  /// Whether the steps get these records, or got them before they were removed.
+  bool is_for_steps(const Targets& targets) const;
+  /// How many more outputs the destinations' quota allows. The steps' own backlog does not count, or it could never drain.
+  std::int64_t output_room() const;
   /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.
   QuotaStatus quota() const;
-  /// The backlog of the active cursor that is furthest ahead.
+  /// The backlog of the input cursor that is furthest ahead.
   std::int64_t least_pending_bytes() const;
   /// Counts records that wait for a commit towards the quota; negative numbers release them.
   void reserve(std::int64_t messages, std::int64_t bytes) { reserved_messages_ += messages, reserved_bytes_ += bytes; }
@@ -60,6 +67,8 @@ class Flow {
 
   /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is none
   core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
+  /// The same, but may skip batches of other cursors without loading them. The cursor has a batch at or after `offset`.
+  core::Result<std::shared_ptr<const core::BatchRow>> read_for(core::RowId cursor, core::Offset offset) const;
 
   /// @param task woken when records are appended for the cursor; null: none
   void subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task);
@@ -78,6 +87,8 @@ class Flow {
     core::Offset next = 0;
   };
   using Tasks = std::vector<std::shared_ptr<Scheduler::Task>>;
+  std::shared_ptr<const core::BatchRow> find_cached(core::Offset offset) const;
+
   // These require `mutex_`, and add the tasks to wake.
   void apply_changes(const core::Transaction& transaction, Tasks& with_work);
   /// @return whether any row was newer

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/ids.hpp"
 
-#include <openssl/evp.h>
 #include <xxhash.h>
 
 #include <array>
@@ -9,7 +8,6 @@
 
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
-#include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
 
@@ -33,13 +31,13 @@ core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const c
   return {base + sequence, checksum};
 }
 
-std::string digest_id(std::initializer_list<std::string_view> parts) {
-  static EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // looking it up costs more than a short digest
-  std::string input;
-  for (auto part : parts) input.append(std::to_string(part.size())).append(":").append(part);
-  std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
-  if (!EVP_Digest(input.data(), input.size(), digest.data(), nullptr, sha256, nullptr)) throw std::runtime_error("OpenSSL cannot compute SHA-256");
-  return runtime::to_hex(std::span(digest).first(16));
+std::uint64_t output_position(std::string_view input_id) {
+  const auto id = core::PositionId::parse(input_id);
+  return id ? id->position : hash_bytes(input_id, 0);
+}
+
+std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index, const core::Record& output) {
+  return position_id(hash_bytes(input_id, hash_bytes(producer, index)), 0, output).checksum;
 }
 
 std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin, const core::Record& record) {

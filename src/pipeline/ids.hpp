@@ -10,6 +10,7 @@
 
 #include "core/batch.hpp"
 #include "core/source.hpp"
+#include "drivers/wire/digest_id.hpp"
 
 namespace flexi::pipeline {
 
@@ -19,8 +20,11 @@ std::uint64_t partition_base(std::string_view id_seed, std::string_view partitio
 /// The checksum covers the record, because a restored server can reuse a position for other content.
 core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const core::Record& record);
 
-/// The first 128 bits of SHA-256 over the parts, each prefixed with its length, in hexadecimal.
-std::string digest_id(std::initializer_list<std::string_view> parts);
+// The two halves of the id of a record that steps or an `action:` destination made. @param producer names those within their journal
+std::uint64_t output_position(std::string_view input_id);
+std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index, const core::Record& output);
+
+using drivers::wire::digest_id;
 
 /// The id of a record with an Origin::dedup_key, as releases before the journal computed it for all sources.
 std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin, const core::Record& record);

@@ -34,6 +34,7 @@ struct Message {
   bool is_copy = false;
   std::string hops{}, file{};
   std::uint64_t line = 0;
+  std::string input_id{};
 };
 
 /// Replaces the entry's views by copies. @param max_bytes of the value, which is cut between characters
@@ -63,6 +64,7 @@ struct MessageDetails {
   std::string action;
   std::optional<Message> message{};  ///< none: retention has deleted it
   std::vector<Destination> destinations{};
+  std::string entry{};  ///< `message` as it is stored, with its context
 };
 
 struct ReplayOrder {

@@ -26,10 +26,23 @@ core::Error located(core::Error error, const core::Entry& entry) {
   return error;
 }
 
+Result<void> unwrap(core::Entry& entry, Texts& texts) {
+  if (!entry.defect.empty()) return core::invalid_argument(std::string(entry.defect));
+  if (!entry.is_payload) return core::ok();
+  FLEXI_TRY(auto content, drivers::wire::content_of(payload_of(entry)));
+  auto& record = entry.record = drivers::wire::view_of(content, texts.emplace_back());
+  record.value = texts.emplace_back(std::move(content.bytes));
+  record.content_type = texts.emplace_back(std::move(content.type));
+  if (record.key) record.key = texts.emplace_back(std::move(content.key));
+  entry.is_payload = false;
+  return core::ok();
+}
+
 void OutgoingBatch::reset(std::string_view action, const DestinationSpec& destination, std::size_t capacity) {
   action_ = action;
   destination_ = &destination;
-  records_.clear(), texts_.clear(), contents_.clear();
+  records_.clear();
+  texts_.clear();
   if (!text_ids_.empty()) text_ids_ = {};
   records_.reserve(capacity);
   position_ids_.resize(capacity * core::PositionId::kDigits);
@@ -44,19 +57,24 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
     id = {digits, core::PositionId::kDigits};
   } else if (!text_ids_.insert(id).second) {
     return Added::repeated_id;
+  } else if (!records_.empty() && !records_.back().by_id && core::PositionId::parse(entry.input_id)) {
+    return Added::repeated_id;  // an input that is replayed through the steps may repeat an output that is still waiting
   }
 
   auto record = entry.record;
-  if (entry.is_payload) {
-    FLEXI_TRY(auto content, drivers::wire::content_of(payload_of(entry)));
-    record = drivers::wire::view_of(contents_.emplace_back(std::move(content)), texts_.emplace_back());
+  std::string_view target;
+  if (entry.is_payload || destination_->shape || destination_->target) {
+    auto plain = entry;
+    FLEXI_TRY(unwrap(plain, texts_));
+    const std::string_view label = destination_->identity.label;
+    FLEXI_TRY(const auto shaped, destination_->shape ? destination_->shape->evaluate(plain, label, texts_) : std::optional(plain.record));
+    if (!shaped) return Added::filtered;
+    record = *shaped;
+    if (destination_->target) {
+      FLEXI_TRY(auto rendered, destination_->target->render(plain, label.substr(0, label.find('@'))));
+      target = texts_.emplace_back(std::move(rendered));
+    }
   }
-  if (const auto& shape = destination_->shape) {
-    FLEXI_TRY(auto shaped, shape->evaluate(record, id, destination_->identity.label));
-    if (!shaped.wanted) return Added::filtered;
-    if (shaped.value) record.value = texts_.emplace_back(std::move(*shaped.value));
-  }
-
   // A caller's key is unique only within its action, and two actions may share a destination.
   const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
   const bool scoped = entry.id_from_caller && scope.size() + 1 + id.size() <= core::MessageId::kMaxBytes;
@@ -68,13 +86,16 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
                       .is_csv_row = entry.is_csv_row,
                       .accepted_at = entry.accepted_at,
                       .message_id = id,
-                      .hops = entry.hops});
+                      .hops = entry.hops,
+                      .cell_format = entry.cell_format,
+                      .target = target});
   return Added::yes;
 }
 
 Result<void> OutgoingBatch::deliver(std::string_view writer) {
   if (records_.empty()) return core::ok();
   const auto& identity = destination_->identity;
+  const auto checkpoint = destination_->target ? destination_->ordered->checkpoint() : "";
   try {
     FLEXI_TRY(destination_->ordered->deliver({records_, action_, identity.label, writer}));
   } catch (const std::exception& exception) {
@@ -82,6 +103,7 @@ Result<void> OutgoingBatch::deliver(std::string_view writer) {
     error.sent = core::Sent::maybe;
     return error;
   }
+  if (destination_->target && destination_->ordered->checkpoint() != checkpoint) return core::ok();
   if (std::none_of(records_.begin(), records_.end(), [](auto& record) { return record.finished(); }))
     return core::unavailable(identity.display + " took no record");
   return core::ok();

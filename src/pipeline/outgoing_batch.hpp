@@ -17,6 +17,12 @@ core::Json payload_of(const core::Entry& entry);
 /// Prefixes the message with the entry's file and line, if it has them: "orders.csv:17: ".
 core::Error located(core::Error error, const core::Entry& entry);
 
+/// Owns what records view once they differ from their stored entries.
+using Texts = std::deque<std::string>;
+
+/// Replaces a caller's payload by the record in it. @return invalid_argument if that is malformed, or if the entry has a defect
+core::Result<void> unwrap(core::Entry& entry, Texts& texts);
+
 /// Turns entries into the records of one Delivery, and owns what these view besides the entries' own bytes.
 class OutgoingBatch {
  public:
@@ -25,7 +31,7 @@ class OutgoingBatch {
 
   enum class Added { yes, filtered, repeated_id };  ///< a repeated id must wait for the next batch
   /// @param entry with its context
-  /// @return invalid_argument if its envelope is malformed, or if `when` or `shape` cannot read it
+  /// @return invalid_argument if its envelope is malformed, or if an expression cannot read it
   core::Result<Added> add(const core::Entry& entry, core::Offset offset);
 
   /// Calls the destination, unless the batch is empty. An exception, or success without progress, becomes an Error.
@@ -37,8 +43,7 @@ class OutgoingBatch {
   const DestinationSpec* destination_ = nullptr;
   std::vector<core::Outgoing> records_;
   std::string position_ids_;
-  std::deque<std::string> texts_;
-  std::deque<drivers::wire::Content> contents_;
+  Texts texts_;
   std::unordered_set<std::string_view> text_ids_;
 };
 

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "pipeline/ids.hpp"
+#include "pipeline/lineage.hpp"
 #include "pipeline/pipeline_impl.hpp"
 #include "runtime/async/completion.hpp"
 #include "runtime/text/json.hpp"
@@ -71,7 +72,9 @@ void Pipeline::Impl::stop_readers_missing_from(const std::vector<FlowSpec>& want
   std::vector<std::unique_ptr<SourceReader>> stopping;  // destroyed after the lock is released
   std::unique_lock lock(mutex);
   for (auto& [id, reader] : readers) {
-    const auto is_same = [&running = reader->spec()](const SourceSpec& spec) { return spec.identity == running.identity && spec.settings == running.settings; };
+    const auto is_same = [&running = reader->spec()](const SourceSpec& spec) {
+      return spec.identity == running.identity && spec.settings == running.settings && spec.origin == running.origin;
+    };
     const auto keeps_it = [&](const FlowSpec& action) {
       // A rename that has not taken effect yet may give the action another flow.
       const auto is_former = [&action](auto& entry) { return !action.renamed_from.empty() && entry.second->flow.row().action == action.renamed_from; };
@@ -91,6 +94,9 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   for (auto* each : locked) write_locks.push_back(each->flow.lock_writes());
   FLEXI_TRY(auto journal_lock, lock_journal({}));
   FLEXI_TRY(const auto others, supervisor ? supervisor->other_processes() : OtherProcesses());
+  if (const auto newer = std::ranges::find_if(wanted, &FlowSpec::needs_extended_entries); newer != wanted.end() && !environment.journal.has_extended_entries())
+    return core::conflict(newer->action +
+                          " uses steps, origin() or action:, which release 0.2 cannot read: first upgrade all processes that share the journal");
   FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices, others));
   if (supervisor) {
     FLEXI_TRY(supervisor->prepare(plan));
@@ -127,10 +133,14 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
   configured.clear();
   waiting_sources.clear(), paused_sources.clear(), sources.clear(), destinations.clear();
   std::set<core::RowId> active;
+  for (std::size_t i = 0; i < specs.size(); ++i) configured[specs[i].action] = flows.at(plan.actions[i].flow).get();
   for (std::size_t i = 0; i < specs.size(); ++i) {
-    const auto& spec = specs[i];
+    auto& spec = specs[i];
     const auto& action = plan.actions[i];
-    auto& running = *(configured[spec.action] = flows.at(action.flow).get());
+    auto& running = *configured.at(spec.action);
+    running.origin_host = spec.origin_host;
+    for (auto& destination : spec.destinations)
+      if (destination.steps || !destination.action.empty()) destination.into = &configured.at(destination.steps ? spec.action : destination.action)->flow;
     for (std::size_t j = 0; j < spec.destinations.size(); ++j) {
       const auto cursor = *active.insert(action.cursors[j]).first;
       destinations.push_back({cursor, action.flow, spec.destinations[j]});
@@ -244,12 +254,15 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   const auto scope = request.id_from_caller ? running->second->flow.row().first_action : "";
   const auto now = impl_->environment.scheduler.now();
   const auto traceparent = context.trace.to_traceparent();
+  if (const auto& host = running->second->origin_host; !host.empty()) core::append_header(request.origin, {.name = "host", .value = host});
+  if (!impl_->environment.journal.has_extended_entries()) request.origin.clear();
   const core::Entry entry{
       .record = {.value = payload->text},
       .text_id = request.id.str(),
       .id_from_caller = request.id_from_caller,
       .key_scope = scope,
       .is_payload = true,
+      .origin = {request.origin},
       .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
       .expires_at = request.ack == core::Ack::stored ? now + std::min(context.remaining(), impl_->environment.limits.max_wait) : core::Timestamp{},
       .traceparent = traceparent,
@@ -272,6 +285,7 @@ Status Pipeline::Impl::local_status() const {
       auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display, cursor.identity.label, cursor.parked});
       destination.counts = cursor.counts;
       destination.paused = cursor.paused;
+      destination.is_steps = cursor.identity.kind == kStepsKind;
       const auto sender = senders.find(cursor.id);
       if (sender == senders.end()) continue;
       sender->second->describe(destination);
@@ -328,6 +342,7 @@ Result<std::vector<MessageDetails>> Pipeline::Impl::find_messages(const core::Me
   std::vector<MessageDetails> all;
   for (const auto candidate : candidates) {
     FLEXI_TRY(auto message, find_flow_message(flow(candidate), id, spans, detail));
+    FLEXI_TRY(add_outputs(message, flow(candidate), [this](core::RowId other) -> const Flow& { return flow(other); }));
     if (!message.destinations.empty()) all.push_back(std::move(message));
   }
   return all;

@@ -22,6 +22,7 @@ struct RunningFlow {
   RunningFlow(const Environment& environment, FlowMetrics& metrics, core::FlowRow row) : flow(environment, std::move(row)), writer(flow, metrics) {}
   Flow flow;
   Writer writer;
+  std::string origin_host;  ///< FlowSpec::origin_host; guarded by Pipeline::Impl::mutex
 };
 
 SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason);

@@ -68,6 +68,7 @@ Result<void> add_scanned_occurrences(Flow& flow, core::PositionId id, std::span<
 void describe_origin(Receipt& receipt, const core::Entry& entry) {
   receipt.accepted_at = entry.accepted_at;
   receipt.hops = entry.hops;
+  receipt.input = entry.input_id;
   receipt.trace_id = core::to_string(trace_of(entry).trace_id);
 }
 
@@ -102,7 +103,8 @@ Message copy_message(std::string action, const core::Entry& entry, std::size_t m
                   .is_copy = entry.is_copy,
                   .hops = std::string(entry.hops),
                   .file = std::string(entry.location.file),
-                  .line = entry.location.line};
+                  .line = entry.location.line,
+                  .input_id = std::string(entry.input_id)};
   auto& value = message.content.bytes;
   message.bytes = value.size();
   if (value.size() <= max_bytes) return message;
@@ -128,7 +130,9 @@ Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, 
   }
   const auto describe = [&](Receipt& receipt, const core::Entry& entry) {
     describe_origin(receipt, entry);
-    if (detail == Detail::all && !details.message) details.message = copy_message(details.action, entry, std::string::npos);
+    if (detail != Detail::all || details.message) return;
+    details.message = copy_message(details.action, entry, std::string::npos);
+    details.entry = entry.encode();
   };
   for (auto& [cursor, receipt, key, held_entry] : dispositions) {
     receipt.id = id;

@@ -26,6 +26,8 @@ std::string shell_quoted(std::string_view text) {
 /// For an action that reuses the former name of another, whose ids and consumer groups still have that name.
 std::string numbered(const std::string& action, core::RowId flow) { return action + "--" + std::to_string(flow); }
 
+bool is_steps(const EndpointIdentity& identity) { return identity.kind == kStepsKind; }
+
 bool answers_to(const EndpointIdentity& stored, const std::string& text) {
   return !text.empty() && (text == stored.name || text == stored.address || text == stored.display || text == stored.plain_display || text == stored.label);
 }
@@ -100,7 +102,10 @@ class Reconciler {
   template <class Spec, class Row>
   std::vector<const Row*> match_endpoints(const std::vector<Spec>& specs, const std::vector<Row>& rows, core::RowId flow, std::vector<const Row*> matches = {}) {
     matches.resize(specs.size());
-    const auto by = [&](auto fits) { claim(specs, rows, matches, [&](auto& spec, auto& row) { return row.flow == flow && fits(spec, row.identity); }); };
+    const auto by = [&](auto fits) {
+      claim(specs, rows, matches,
+            [&](auto& spec, auto& row) { return row.flow == flow && is_steps(spec.identity) == is_steps(row.identity) && fits(spec, row.identity); });
+    };
     by([](auto& spec, auto& stored) { return stored.name == spec.identity.name && (!stored.name.empty() || stored.address == spec.identity.address); });
     by([](auto& spec, auto& stored) { return answers_to(stored, spec.renamed_from); });
     by([](auto& spec, auto& stored) { return stored.address == spec.identity.address; });
@@ -136,7 +141,7 @@ class Reconciler {
       cursors.push_back(row ? row->id : ++last_id_);
       if (!row || row->parked || row->identity != identity)
         result_.changes.cursors.push_back({cursors.back(), flow.id, identity, false, Progress{.next = flow.end}.encode()});
-      if (row && !row->identity.address.empty() && row->identity.address != identity.address)
+      if (row && !is_steps(identity) && !row->identity.address.empty() && row->identity.address != identity.address)
         result_.notes.push_back(identity.label + ": its " + (row->identity.base == identity.base ? "query" : "address") + " has changed, and its backlog of " +
                                 std::to_string(row->counts.pending + row->counts.delayed) + " follows it");
     }

@@ -22,6 +22,12 @@ bool is_replayable(const StateReader& states, core::RowId to, const core::BatchR
   return !entry.is_copy && entry.defect.empty() && !(std::ranges::count(row.targets, to) > 0 && states.is_waiting(to, offset));
 }
 
+/// Inputs must not bypass the steps, and outputs must not pass them twice.
+bool is_on_same_side_of_steps(const Flow& flow, core::RowId to, const core::BatchRow& row, const core::Entry& entry) {
+  const bool is_input = flow.is_for_steps(row.targets) || (entry.input_id.empty() && flow.is_for_steps(flow.input_cursors()));
+  return is_input == flow.is_for_steps({to});
+}
+
 /// After a reset of a source, the journal holds its records twice under one id. This finds the second reading of a record whose first one matches too.
 class RereadFilter {
  public:
@@ -118,7 +124,7 @@ Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, 
   RereadFilter rereads(flow, query, states);
   core::Batch records;
   FLEXI_TRY(range, scan_matches(flow, range, query, states, budget, [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
-              if (!is_replayable(states, to, row, offset, entry)) return true;
+              if (!is_replayable(states, to, row, offset, entry) || !is_on_same_side_of_steps(flow, to, row, entry)) return true;
               FLEXI_TRY(const bool is_repeat, rereads.is_repeat(row, entry));
               if (is_repeat) return true;
               if (order.count_only) return ++progress.messages, true;

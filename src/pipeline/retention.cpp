@@ -36,12 +36,12 @@ std::vector<core::Transaction::Range> finished_ranges(const core::FlowRow& flow,
 }
 
 std::int64_t undelivered_bytes(const std::vector<core::CursorRow>& cursors) {
-  std::int64_t active = 0, parked = 0;
+  std::int64_t active = 0, parked = 0, steps = 0;
   for (const auto& cursor : cursors) {
-    auto& largest = cursor.parked ? parked : active;
+    auto& largest = cursor.identity.kind == kStepsKind ? steps : cursor.parked ? parked : active;
     largest = std::max(largest, cursor.counts.pending_bytes);
   }
-  return active + parked;
+  return active + parked + steps;
 }
 
 }  // namespace
@@ -85,6 +85,31 @@ Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp 
   return false;
 }
 
+Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Timestamp now, core::Transaction& transaction) const {
+  const auto cursors = flow_.cursors();
+  const auto steps = std::ranges::find(cursors, kStepsKind, [](auto& cursor) -> std::string_view { return cursor.identity.kind; });
+  auto reached = inputs_trimmed_to_;
+  if (steps == cursors.end() || !transaction.trimmed.empty()) return reached;
+  const auto progress = Progress::decode(steps->progress);
+  const auto finished_end = progress.pending.empty() ? progress.next : progress.pending.front().offset;
+  if (reached >= finished_end) return reached;
+  auto& flow = transaction.flows.back();
+  const auto allowed_bytes = retention.age.count() == 0 ? 0 : undelivered_bytes(cursors) + retention.max_bytes;
+  const auto stop_at_bytes = flow.bytes - kMaxTrimmedBytes;
+  FLEXI_TRY(const auto batches, flow_.environment().journal.list_batches(flow.id, reached, kMaxTrimmedRows));
+  for (const auto& batch : batches) {
+    if (batch.end > finished_end || flow.bytes <= stop_at_bytes) break;
+    if (batch.targets == Targets{steps->id}) {
+      FLEXI_TRY(const bool is_due, flow.bytes > allowed_bytes ? Result<bool>(true) : is_older_than(batch, now - retention.age));
+      if (!is_due) break;
+      transaction.trimmed.push_back({flow.id, batch.first, batch.end});
+      flow.bytes -= batch.bytes;
+    }
+    reached = batch.end;
+  }
+  return reached;
+}
+
 Result<bool> Trimmer::trim(const Retention& retention) {
   const auto& environment = flow_.environment();
   FLEXI_TRY(auto lock, flow_.lock_journal());
@@ -92,6 +117,7 @@ Result<bool> Trimmer::trim(const Retention& retention) {
   core::Transaction transaction;
   std::vector<Range> empty;
   FLEXI_TRY(const bool more_batches, stage_batches(retention, now, transaction, empty));
+  FLEXI_TRY(const auto inputs_end, stage_inputs(retention, now, transaction));
   for (const auto& cursor : flow_.cursors()) {
     if (cursor.counts.discarded == 0) continue;
     const auto before = now - std::max(retention.age, environment.limits.keep_ids);
@@ -108,7 +134,8 @@ Result<bool> Trimmer::trim(const Retention& retention) {
   }
   lock.reset();
   FLEXI_TRY(const bool more_keys, purge(empty, now));
-  return more_batches || more_keys || transaction.released.size() >= kMaxTrimmedRows;
+  const bool more_inputs = std::exchange(inputs_trimmed_to_, inputs_end) != inputs_end;
+  return more_batches || more_inputs || more_keys || transaction.released.size() >= kMaxTrimmedRows;
 }
 
 Result<bool> Trimmer::purge(const std::vector<Range>& empty, core::Timestamp now) {

@@ -20,9 +20,12 @@ class Trimmer {
   core::Result<bool> is_older_than(const core::BatchRow& batch, core::Timestamp time) const;
   /// @param empty receives the ranges that have no batches once the transaction is committed
   core::Result<bool> stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction, std::vector<Range>& empty) const;
+  /// Stages the finished inputs of steps, which may lie between the outputs that a destination still needs. @return the offset that it has reached
+  core::Result<core::Offset> stage_inputs(const Retention& retention, core::Timestamp now, core::Transaction& transaction) const;
   core::Result<bool> purge(const std::vector<Range>& empty, core::Timestamp now);
 
   Flow& flow_;
+  core::Offset inputs_trimmed_to_ = 0;
   /// Keys of held records stay. They are revisited only now and then, when `purged_to_` is reset.
   core::Offset purged_to_ = 0;
   core::Timestamp next_full_purge_{};

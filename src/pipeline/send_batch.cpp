@@ -11,7 +11,7 @@ using core::Timestamp;
 
 namespace {
 
-constexpr std::size_t kMaxDeliveryBytes = 4 << 20, kMinDeliveryRecords = 64;
+constexpr std::size_t kMinDeliveryRecords = 64;
 
 }  // namespace
 

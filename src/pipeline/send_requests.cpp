@@ -106,11 +106,15 @@ std::optional<core::Request> Sender::prepare_request(Item& item) {
                         .id_from_caller = entry.id_from_caller,
                         .accepted_at = entry.accepted_at,
                         .id_scope = std::string(entry.key_scope)};
-  if (!destination_->shape) return request;
-  auto shaped = destination_->shape->apply(request);
-  if (!shaped) return fail(item, shaped.error(), Fault::record), std::nullopt;
-  if (!shaped.value()) return filter(item, entry), std::nullopt;
-  request.payload = std::move(*shaped.value());
+  if (!destination_->shape && !destination_->target) return request;
+  outgoing_.reset(action_, *destination_, 1);
+  const auto added = outgoing_.add(entry, item.offset);
+  if (!added) fail(item, added.error(), Fault::record);
+  else if (added.value() == OutgoingBatch::Added::filtered) filter(item, entry);
+  if (outgoing_.records().empty()) return std::nullopt;
+  const auto& outgoing = outgoing_.records().front();
+  if (destination_->shape && destination_->shape->reshapes()) request.payload = drivers::wire::payload_of(outgoing.record);
+  request.target = outgoing.target;
   return request;
 }
 
@@ -118,7 +122,7 @@ std::optional<core::Request> Sender::prepare_request(Item& item) {
 void Sender::send_lines(std::span<const core::Offset> selected) {
   drivers::wire::Content lines{.bytes = {}, .type = "application/x-ndjson"};
   std::vector<core::Offset> offsets;
-  std::string ids;
+  std::string ids, target;
   for (const auto offset : selected) {
     auto& item = window_.at(offset);
     const auto request = prepare_request(item);
@@ -128,7 +132,8 @@ void Sender::send_lines(std::span<const core::Offset> selected) {
       fail(item, line.error(), Fault::record);
       continue;
     }
-    if (!offsets.empty() && lines.bytes.size() + line.value().size() > kMaxLinesBytes) break;
+    if (!offsets.empty() && (lines.bytes.size() + line.value().size() > kMaxLinesBytes || request->target != target)) break;
+    target = request->target;
     lines.bytes += line.value();
     ids += request->id.str() + "\n";
     offsets.push_back(offset);
@@ -138,7 +143,8 @@ void Sender::send_lines(std::span<const core::Offset> selected) {
                         .action = destination_->identity.label,
                         .payload = drivers::wire::payload_of(lines),
                         .via = core::Via::amqp,
-                        .ack = core::Ack::stored};
+                        .ack = core::Ack::stored,
+                        .target = std::move(target)};
   send_request(std::move(request), std::move(offsets));
 }
 

@@ -29,6 +29,7 @@ Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string
 
 Sender::~Sender() {
   flow_.subscribe(cursor_, nullptr);
+  if (flow_.is_for_steps({cursor_})) set_destination({});  // ends a wait for a service
   task_->stop();
   collect_answers();
   if (guard_.disarm() || commit_at_ != Timestamp::max()) (void)commit();  // a failure is like a crash
@@ -91,6 +92,7 @@ Result<Timestamp> Sender::work() {
     return Scheduler::kWhenWoken;
   }
   if (!may_send()) return environment_.scheduler.now() + kLeaseCheckInterval;
+  if (destination_->into) return send_outputs();
   return destination_->ordered ? send_batch() : send_requests();
 }
 
@@ -98,7 +100,8 @@ void Sender::adopt_destination() {
   std::unique_lock lock(mutex_);
   if (!std::exchange(destination_changed_, false)) return;
   const auto former = std::exchange(destination_, std::exchange(next_destination_, {}));
-  const bool same = former && destination_ && former->ordered == destination_->ordered && former->requests == destination_->requests;
+  const bool same =
+      former && destination_ && former->ordered == destination_->ordered && former->requests == destination_->requests && former->steps == destination_->steps;
   if (!same) failure_.clear();
   has_destination_ = destination_.has_value();
   lock.unlock();
@@ -106,7 +109,7 @@ void Sender::adopt_destination() {
   const auto flow = flow_.row();
   action_ = flow.first_action;
   if (destination_) retry_ = destination_->retry;
-  if (destination_ && destination_->shape)
+  if (destination_ && (destination_->shape || destination_->steps))
     filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", flow.action}});
   if (same) return;
   resumed_ = false;
@@ -125,8 +128,7 @@ Result<void> Sender::commit() {
   if (lease_ && lease_->is_forfeited()) return core::conflict("this process no longer owns the destination");
   core::Transaction transaction;
   window_.stage(transaction);
-  auto& counts = transaction.change(cursor_).added;
-  counts.redelivered = redelivered_;
+  transaction.change(cursor_).added.redelivered = redelivered_;
   transaction.attempts = attempts_;
   if (!pause_.empty()) transaction.pauses.push_back({cursor_, pause_});
   if (lease_) {
@@ -134,14 +136,15 @@ Result<void> Sender::commit() {
     for (const auto& [offset, result] : for_waiters_)
       if (window_.at(offset).entry().expires_at != Timestamp{}) store_reply(transaction, offset, result);
   }
-  if (const auto committed = flow_.commit(transaction); !committed) {
+  if (const auto committed = forwarder_ ? forwarder_->commit(flow_, transaction) : flow_.commit(transaction); !committed) {
     if (lease_ && forfeits_lease(committed.error())) lease_->forfeit();
     return committed;
   }
   window_.committed();
+  forwarder_.reset();
   attempts_.clear(), pause_.clear();
   metrics_.count(transaction, flow_);
-  delivered_ += static_cast<std::uint64_t>(counts.delivered);
+  delivered_ += static_cast<std::uint64_t>(transaction.change(cursor_).added.delivered);
   redelivered_ = journal_failures_ = 0;
   committed_at_ = environment_.scheduler.now();
   commit_at_ = Timestamp::max();
@@ -252,7 +255,7 @@ void Sender::report_health(const core::Error* error) {
   const auto former = std::exchange(failure_, error ? error->message : "");
   if (error) last_error_ = failure_, last_error_at_ = environment_.scheduler.now();
   failure_outlasts_backlog_ = destination_ && destination_->requests;
-  if (former == failure_ || !destination_ || !destination_->ordered) return;
+  if (former == failure_ || !destination_ || destination_->requests) return;
   const auto& name = destination_->identity.display;
   if (error) environment_.log.warning("a destination is down", {{"destination", name}, {"because", error->message}, {"detail", error->detail}});
   else environment_.log.info("a destination has recovered", {{"destination", name}});

@@ -9,6 +9,7 @@
 
 #include "pipeline/crash_guard.hpp"
 #include "pipeline/flow_metrics.hpp"
+#include "pipeline/forwarder.hpp"
 #include "pipeline/lease.hpp"
 #include "pipeline/outgoing_batch.hpp"
 #include "pipeline/window.hpp"
@@ -17,7 +18,8 @@ namespace flexi::pipeline {
 
 /// Delivers the records of one cursor and commits their outcomes. An ordered destination gets one batch at a time, which is retried in place
 /// (send_batch.cpp). A RequestTarget gets concurrent requests, at most one per key (send_requests.cpp). In both cases a record is sent only
-/// after the outcome of its predecessor is committed or in the same batch, so a crash cannot reorder them.
+/// after the outcome of its predecessor is committed or in the same batch, so a crash cannot reorder them. What steps and `action:`
+/// destinations produce is appended in the transaction that commits those outcomes (send_outputs.cpp).
 /// Lifetime/threads: any thread; the destructor stops it
 class Sender {
  public:
@@ -37,7 +39,7 @@ class Sender {
   void describe(DestinationStatus& status) const;
 
  private:
-  static constexpr std::size_t kMaxDeliveryRecords = 65'536;
+  static constexpr std::size_t kMaxDeliveryRecords = 65'536, kMaxDeliveryBytes = 4 << 20;
   using Item = Window::Item;
   using Answer = std::pair<core::Offset, core::Result<core::Reply>>;
   struct Response {
@@ -67,6 +69,11 @@ class Sender {
   void save_checkpoint();
   void deliver_batch(std::size_t count);
   void back_off(core::Error error);
+
+  class StepSink;
+  core::Result<core::Timestamp> send_outputs();
+  core::Result<void> run_steps(std::span<Item> items, std::size_t room);
+  void pass_to_action(std::span<Item> items);
 
   core::Result<core::Timestamp> send_requests();
   std::vector<core::Offset> select_requests(std::size_t limit, core::Timestamp& next_retry);
@@ -105,6 +112,7 @@ class Sender {
   std::string action_;  ///< Delivery::action, which a rename must not change
   RetryPolicy retry_;
   OutgoingBatch outgoing_;
+  std::optional<Forwarder> forwarder_;  ///< for the next commit
   bool resumed_ = false;
   std::size_t batch_limit_ = kMaxDeliveryRecords;
   core::Timestamp retry_at_{}, committed_at_{};

@@ -3,57 +3,51 @@
 
 #include <algorithm>
 #include <atomic>
-#include <regex>
 
-#include "drivers/sqlite/expression.hpp"
 #include "drivers/wire/content.hpp"
+#include "expressions/escaped_names.hpp"
+#include "pipeline/shape_warnings.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::pipeline {
 
 using core::Result;
-using drivers::sqlite::Expression;
+using expressions::Expression;
 
 struct Shape::Impl {
-  std::unique_ptr<Expression> when, shape;  ///< null: there is none
+  std::shared_ptr<const Expression> when, shape;  ///< null: there is none
   bool quotes_on_purpose = false;
-  std::unique_ptr<Expression> text_operand;  ///< see find_text_operand()
-  Warn warn;
-  std::atomic<std::uint64_t> evaluations = 0;
-  std::atomic<bool> warned = false;
-
-  void check_operands(std::span<const std::string_view> values) {
-    constexpr std::uint64_t kAlwaysChecked = 16, kSampleInterval = 1024;
-    if (const auto count = evaluations.fetch_add(1, std::memory_order_relaxed); warned || (count >= kAlwaysChecked && count % kSampleInterval != 0)) return;
-    const auto operand = text_operand->evaluate(values);
-    if (!operand || !operand.value() || warned.exchange(true)) return;
-    warn("when compares text with a number: " + *operand.value() + " is text, which is greater than any number. Write CAST(" + *operand.value() +
-         " AS REAL), or add ?types=COLUMN:number to a CSV source");
-  }
+  bool names_label = false;  ///< it was written for 0.2.0, where `action` was the destination's label
+  std::optional<ShapeWarnings> warnings;
 };
 
 namespace {
 
-/// An expression that names the first JSON field that `when` compares with a number although its value is text. Empty: it compares none.
-std::string find_text_operand(const std::string& when) {
-  const std::string field = R"re(((?:payload(?:\s*->\s*'[^']*')*\s*->>\s*'[^']*')|json_extract\s*\(\s*payload\s*,\s*'[^']*'\s*\)))re";
-  const std::string compares = R"re(\s*(?:[<>]=?|[=!]=|=|<>)\s*)re";
-  const std::regex pattern(field + R"re(\s*\)*(?:)re" + compares + R"re(|\s+(?:not\s+)?(?:between\s+|in\s*\(\s*))[-+.]*\d|\d)re" + compares + field,
-                           std::regex::icase);
-  std::string cases;
-  for (std::sregex_iterator match(when.begin(), when.end(), pattern), end; match != end; ++match) {
-    const auto operand = (*match)[(*match)[1].matched ? 1 : 2].str();
-    cases += " WHEN typeof(" + operand + ") = 'text' THEN '" + std::regex_replace(operand, std::regex("'"), "''") + "'";
-  }
-  return cases.empty() ? "" : "CASE" + cases + " END";
+Result<std::shared_ptr<const Expression>> compile_setting(const std::string& name, const std::string& text, expressions::Use use) {
+  if (text.empty()) return nullptr;
+  auto compiled = Expression::compile(text, use, Expression::Dialect::compatible);
+  if (compiled) return std::move(compiled).value();
+  const auto& [offset, message] = compiled.error();
+  return core::invalid_argument(name + " is not an SQL expression: " + message + ", at column " + std::to_string(expressions::column_at(text, offset)));
 }
 
-/// In `"total" > 100`, SQLite takes the unknown name for a string, and so selects every message.
-void warn_of_quoted_name(const std::string& when, const std::vector<std::string>& columns, const Shape::Warn& warn) {
-  const std::regex pattern(R"re((?:^|\(|\b(?:and|or|not)\b)\s*(["'])([^"']*)\1\s*(?:[<>]=?|[=!]=|=|<>)\s*[-+.]*\d)re", std::regex::icase);
-  std::smatch match;
-  if (!std::regex_search(when, match, pattern) || (match[1] == '"' && std::ranges::count(columns, match[2].str()) > 0)) return;
-  warn("when compares text with a number: \"" + match[2].str() + "\" is a constant (a field is written payload ->> '$." + match[2].str() + "')");
+/// As in `action LIKE 'orders@%'` or `instr(action, '@')`.
+bool matches_label(const std::string& text) {
+  const auto tokens = expressions::tokenize(text).value();
+  bool follows_action = false;
+  for (const auto& token : tokens) {
+    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.find('@') != std::string::npos) return true;
+    follows_action = token.is("action") || (follows_action && token.is_any({"=", "==", "!=", "<>", "is", "not", "like", "glob", "in", "when", "(", ","}));
+  }
+  return false;
+}
+
+Result<std::string> json_of(const Expression& shape, expressions::Document& document) {
+  FLEXI_TRY(const auto value, shape.evaluate(document));
+  if (!shape.is_strict()) return std::string(value.text);
+  std::string json;
+  FLEXI_TRY(append_json(json, value));
+  return json;
 }
 
 bool is_quoted(std::string_view json, std::string_view text) {
@@ -69,65 +63,55 @@ Shape::Shape(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Shape::~Shape() = default;
 
 Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape, Warn warn) {
-  const std::vector<std::string> columns{"payload", "key", "type", "headers", "id", "action"};
   auto impl = std::make_unique<Impl>();
-  const auto compile = [&columns](std::unique_ptr<Expression>& into, const char* name, const std::string& text, const char* around) -> Result<void> {
-    if (text.empty()) return core::ok();
-    auto compiled = Expression::compile(text, columns, around);
-    if (!compiled) {
-      const auto& message = compiled.error().message;
-      const bool lacks_column = message.find("no such column: ") != message.npos;
-      return core::invalid_argument(std::string(name) + " " + message +
-                                    (lacks_column ? " (a field is written payload ->> '$." + message.substr(message.rfind(": ") + 2) + "')" : ""));
-    }
-    into = std::move(compiled).value();
-    return core::ok();
-  };
-  FLEXI_TRY(compile(impl->when, "when", when, "CASE WHEN % THEN 1 ELSE 0 END"));  // AND short-circuits only in a condition
-  FLEXI_TRY(compile(impl->shape, "shape", shape, "json_quote(%)"));
+  FLEXI_TRY(impl->when, compile_setting("when", when, expressions::Use::condition));
+  FLEXI_TRY(impl->shape, compile_setting("shape", shape, expressions::Use::value));
   impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
-  if (warn && !when.empty()) warn_of_quoted_name(when, columns, warn);
-  impl->warn = std::move(warn);
-  if (impl->warn && !when.empty()) (void)compile(impl->text_operand, "when", find_text_operand(when), "%");  // the match may have been inside a string
+  impl->names_label = matches_label(when) || matches_label(shape);
+  if (warn) impl->warnings.emplace(impl->when.get(), impl->shape.get(), std::move(warn));
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));
 }
 
-Result<Shape::Evaluation> Shape::evaluate(const core::Record& record, std::string_view id, std::string_view action) const {
-  std::string header_text = "{}";
-  if (!record.headers.empty()) {
-    runtime::JsonWriter headers;
-    headers.begin_object();
-    for (const auto& header : record.headers) headers.field(header.name, header.value.value_or(""));
-    header_text = headers.end_object().take();
-  }
-  const auto or_null = [](std::string_view text) { return text.empty() ? std::string_view() : text; };
-  const std::string_view values[] = {record.value_bytes(), or_null(record.key_bytes()), or_null(record.content_type), header_text, id, action};
-  const auto value_of = [&values](const Expression& expression, const char* name) -> Result<std::optional<std::string>> {
-    auto value = expression.evaluate(values);
-    if (!value) return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + value.error().message);
-    return value;
+bool Shape::reshapes() const { return impl_->shape != nullptr; }
+
+Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, std::string_view label, std::deque<std::string>& texts) const {
+  thread_local expressions::Arena arena;
+  arena.clear();
+  expressions::Document document(entry, impl_->names_label ? label : label.substr(0, label.find('@')), arena);
+  const auto unreadable = [](const char* name, const core::Error& error) {
+    return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + error.message);
   };
-  if (impl_->text_operand) impl_->check_operands(values);
+  const bool is_sampled = impl_->warnings && impl_->warnings->check_input(document);
   if (impl_->when) {
-    FLEXI_TRY(auto wanted, value_of(*impl_->when, "when"));
-    if (wanted != "1") return Evaluation{.wanted = false};
+    const auto wanted = impl_->when->test(document);
+    if (!wanted) return unreadable("when", wanted.error());
+    if (is_sampled) impl_->warnings->check_fields();
+    if (!wanted.value()) return std::nullopt;
   }
-  if (!impl_->shape || !record.value) return Evaluation{};  // a tombstone stays one
-  FLEXI_TRY(auto made, value_of(*impl_->shape, "shape"));
-  if (made && !impl_->quotes_on_purpose && is_quoted(*made, *record.value)) return Evaluation{};  // the expression yields the payload itself
-  return Evaluation{.value = std::move(made).value_or("null")};
+  if (!impl_->shape || document.is_tombstone()) return std::optional(entry.record);
+
+  auto json = json_of(*impl_->shape, document);
+  if (!json) return unreadable("shape", json.error());
+  if (const auto payload = document.bytes(); payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
+                                             is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
+    return std::optional(entry.record);  // the expression yields the payload itself
+  if (impl_->warnings) impl_->warnings->check_result(document, json.value(), is_sampled);
+  document.set_root({});  // gives it the type and headers of JSON
+  auto record = document.record();
+  record.value = texts.emplace_back(std::move(json).value());
+  if (record.headers.encoded.data() != entry.record.headers.encoded.data()) record.headers.encoded = texts.emplace_back(record.headers.encoded);
+  return std::optional(record);
 }
 
 Result<std::optional<core::Json>> Shape::apply(const core::Request& request) const {
   auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
   FLEXI_TRY(auto content, drivers::wire::content_of(*payload));
-  std::string headers;
-  FLEXI_TRY(auto shaped, evaluate(drivers::wire::view_of(content, headers), request.id.str(), request.action));
-  if (!shaped.wanted) return std::optional<core::Json>();
-  if (!shaped.value) return std::optional(*payload);
-  content.bytes = std::move(*shaped.value);
-  return std::optional(drivers::wire::payload_of(content));
+  std::deque<std::string> texts;
+  const core::Entry entry{.record = drivers::wire::view_of(content, texts.emplace_back()), .text_id = request.id.str(), .accepted_at = request.accepted_at};
+  FLEXI_TRY(const auto shaped, evaluate(entry, request.action, texts));
+  if (!shaped) return std::optional<core::Json>();
+  return std::optional(*shaped == entry.record ? *payload : drivers::wire::payload_of(*shaped));
 }
 
 namespace {

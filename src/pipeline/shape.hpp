@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "core/batch.hpp"
 #include "core/record.hpp"
 #include "core/transport.hpp"
 #include "runtime/telemetry/metrics.hpp"
@@ -17,17 +19,15 @@ namespace flexi::pipeline {
 class Shape {
  public:
   using Warn = std::function<void(const std::string&)>;
-  /// @param warn called once, on any thread, if `when` turns out to compare text with a number
+  /// @param warn called on any thread; see ShapeWarnings
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape, Warn warn = {});
   ~Shape();
 
-  struct Evaluation {
-    bool wanted = true;
-    std::optional<std::string> value{};  ///< none: unchanged
-  };
-  /// @return invalid_argument if an expression cannot read the record
-  core::Result<Evaluation> evaluate(const core::Record& record, std::string_view id, std::string_view action) const;
+  bool reshapes() const;
+  /// @param entry without an envelope @param texts owns what the result views besides the entry
+  /// @return none if the record is left out; invalid_argument if an expression cannot read it
+  core::Result<std::optional<core::Record>> evaluate(const core::Entry& entry, std::string_view label, std::deque<std::string>& texts) const;
 
   /// @return the payload to deliver; none where the message is left out; invalid_argument where an expression can't read it
   core::Result<std::optional<core::Json>> apply(const core::Request& request) const;

@@ -142,11 +142,27 @@ std::string SourceReader::text_id_of(const core::Record& record, const core::Ori
   return origin_digest_id(row_.first_action, row_.first_display, origin, origin.stable_form ? *origin.stable_form : record);
 }
 
+void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
+  const auto keep = [this](std::string_view name, std::string_view value) {
+    if (!value.empty()) core::append_header(origin_, {.name = name, .value = value});
+  };
+  origin_.clear();
+  if (spec_.origin.file) keep("file", origin.file);
+  if (spec_.origin.topic) keep("topic", origin.topic);
+  if (spec_.origin.sender) keep("sender", origin.sender);
+  keep("host", spec_.origin.host);
+  entry.origin.encoded = origin_;
+  if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
+  else if (!std::exchange(warned_of_cell_format_, true))
+    report_notice("warning: until all processes are upgraded, decimal, dates and null apply only if the destination's address has them too");
+}
+
 bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   if (batch_limit_ == 0) batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
   const bool has_position = !origin.partition.empty();
   if (has_position && origin.partition != partition_) partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
   core::Entry entry{.record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
+  extend(entry, origin);
   entry.position_id = has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
                                    : position_id(next_unnumbered_++, 0, record);
 

@@ -57,6 +57,8 @@ class SourceReader final : private core::Intake {
   void begin_batch();
   std::size_t records_until_limit() const;
   void wait_for_room();
+  /// Sets the fields that only an extended entry has.
+  void extend(core::Entry& entry, const core::Origin& origin);
   /// Empty: the record keeps its position id.
   std::string text_id_of(const core::Record& record, const core::Origin& origin) const;
   bool wait_for_commits(std::chrono::milliseconds timeout, const std::function<bool()>& ready);
@@ -81,7 +83,8 @@ class SourceReader final : private core::Intake {
   std::shared_ptr<core::Batch> batch_;
   SourceBatch open_;  ///< describes batch_
   std::size_t batch_limit_ = 0;
-  std::string partition_;
+  std::string partition_, origin_;
+  bool warned_of_cell_format_ = false;
   std::uint64_t partition_base_ = 0;
   std::uint64_t next_unnumbered_;  ///< records without positions are numbered from a random start
   std::int64_t failures_ = 0;

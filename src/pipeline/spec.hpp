@@ -14,11 +14,17 @@
 #include "core/endpoint_identity.hpp"
 #include "core/reply.hpp"
 #include "core/source.hpp"
+#include "core/steps.hpp"
+#include "expressions/template.hpp"
 #include "runtime/policies/backoff.hpp"
 
 namespace flexi::pipeline {
 
+class Flow;
 class Shape;
+
+// EndpointIdentity::kind of the cursors that append to the journal instead of delivering.
+inline constexpr std::string_view kStepsKind = "steps", kActionKind = "action";
 
 /// A destination that takes one request per record, several at a time: a webhook or a service.
 class RequestTarget {
@@ -47,7 +53,7 @@ struct RequestPolicy {
 struct DestinationSpec {
   core::EndpointIdentity identity;
   std::string renamed_from{};  ///< a former name, address or display name
-  /// Exactly one is set. Passing the same object again in a reload keeps its connection.
+  /// Exactly one of these, `steps` and `action` is set. Passing the same object again in a reload keeps its connection.
   std::shared_ptr<core::Destination> ordered{};
   std::shared_ptr<RequestTarget> requests{};
   std::shared_ptr<const Shape> shape{};  ///< null: all records, unchanged
@@ -55,6 +61,18 @@ struct DestinationSpec {
   RequestPolicy sending{};
   /// Makes another object like `ordered`, which has not written anything. In a cluster, each lease gets its own. Null: `ordered` keeps no state.
   std::function<core::Result<std::unique_ptr<core::Destination>>()> reopen{};
+  std::shared_ptr<const expressions::Template> target{};  ///< gives Outgoing::target, before `shape`
+  /// It alone gets the action's input, and the other destinations get its outputs.
+  std::shared_ptr<core::Steps> steps{};
+  std::string action{};  ///< its records become the input of that action
+  Flow* into = nullptr;  ///< set by the pipeline: where these two append
+};
+
+/// What is stored of a record's origin, because an expression reads it.
+struct KeptOrigin {
+  bool file = false, topic = false, sender = false;
+  std::string host{};
+  friend bool operator==(const KeptOrigin&, const KeptOrigin&) = default;
 };
 
 struct SourceSpec {
@@ -73,6 +91,7 @@ struct SourceSpec {
   enum class Reset { impossible, checkpoint, reader } reset = Reset::impossible;
   std::function<std::string(const std::string& checkpoint, const std::string& reader)> describe_position{};
   bool has_group = false;  ///< its server divides the records among several readers, so every process of a cluster runs one
+  KeptOrigin origin{};
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.
@@ -90,6 +109,8 @@ struct FlowSpec {
   /// The destinations are queues that replace the journal as the buffer. Records from sources are published to them before the checkpoint is
   /// committed, and are not kept locally. Such destinations must allow calls from two threads.
   bool write_through = false;
+  std::string origin_host{};            ///< KeptOrigin::host, for callers' messages
+  bool needs_extended_entries = false;  ///< see Journal::has_extended_entries()
 };
 
 /// Limits that apply to each action separately.

@@ -38,6 +38,7 @@ struct DestinationStatus {
   core::Timestamp last_error_at{}, held_until{};  ///< the latter by Retry-After
   std::string owner{};                            ///< in a cluster, the process that delivers to it
   bool is_remote = false;                         ///< that is another process, whose figures these are
+  bool is_steps = false;
 };
 
 struct QuotaStatus {

@@ -22,7 +22,7 @@ Window::Item& Window::at(core::Offset offset) {
 
 Result<void> Window::seek(core::Offset offset) {
   if (row_ && offset < row_->end) return core::ok();
-  FLEXI_TRY(row_, flow_.read(offset));
+  FLEXI_TRY(row_, flow_.read_for(cursor_, offset));
   if (!row_) return missing_records();
   return core::ok();
 }

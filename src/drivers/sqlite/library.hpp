@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Private to this folder's sources.
+// Only for sources that link SQLite themselves.
 #pragma once
 
 #include <sqlite3.h>

@@ -44,6 +44,7 @@ void complete(Receipt& best, const Receipt& other) {
   if (best.way.empty()) best.way = other.way;
   if (best.trace_id.empty()) best.trace_id = other.trace_id;
   if (best.hops.empty()) best.hops = other.hops;
+  if (best.input.empty()) best.input = other.input;
   if (best.refused.empty()) best.refused = other.refused;
 }
 
@@ -77,6 +78,11 @@ void write_deliveries(runtime::JsonWriter& json, const std::vector<Receipt>& del
     if (!one.reason.empty()) json.field("reason", one.reason);
     json.field("attempts", one.attempts);
     write_time(json, "at", one.at);
+    if (!one.outputs.empty()) {
+      json.key("outputs").begin_array();
+      for (auto& id : one.outputs) json.value(id);
+      json.end_array();
+    }
     json.end_object();
   }
   json.end_array();
@@ -93,6 +99,7 @@ std::string to_json(const Receipt& receipt, const std::vector<Receipt>& deliveri
   write_time(json, "at", receipt.at);
   if (receipt.duplicates) json.field("duplicates", *receipt.duplicates);
   if (!receipt.way.empty()) json.field("way", receipt.way);
+  if (!receipt.input.empty()) json.field("input", receipt.input);
   write_deliveries(json, deliveries);
   runtime::write_refused(json, receipt.refused);
   runtime::write_trace(json, receipt.trace_id, receipt.hops);

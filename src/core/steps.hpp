@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <span>
+
+#include "core/batch.hpp"
+
+namespace flexi::core {
+
+/// An action's steps, which turn each input into any number of outputs. They have no retry loop.
+/// Lifetime/threads: one thread at a time, which may block
+class Steps {
+ public:
+  struct Output {
+    Record record;
+    bool is_csv_row = false;
+  };
+
+  /// Receives the outcome of each input, in order. Views are valid during the call.
+  class Sink {
+   public:
+    virtual ~Sink() = default;
+    /// @return false: it takes no further input of this run
+    virtual bool finish(const Entry& input, std::span<const Output> outputs) = 0;
+    /// The input has no outputs, and becomes a dead letter.
+    virtual void reject(const Entry& input, Error error) = 0;
+    /// A step that waits checks this several times a second.
+    virtual bool stopping() const { return false; }
+  };
+
+  virtual ~Steps() = default;
+  /// The most inputs that run() takes. More than one only if a step gains from working on several at once.
+  virtual std::size_t max_inputs() const = 0;
+  /// @param inputs without envelopes
+  /// @return ok: at least the first input is finished. An Error concerns a step, such as a service that is down, and the unfinished inputs wait.
+  ///         Its `sent` is Sent::maybe if the first of those may be the cause
+  virtual Result<void> run(std::span<const Entry> inputs, Sink& sink) = 0;
+  /// After a number of runs: reports what only many inputs show, such as a field that none has.
+  virtual void report_warnings() {}
+};
+
+}  // namespace flexi::core

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <cstdlib>
+
+#include "expressions/functions.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+core::Result<void> check_separator(std::string_view separator) {
+  if (separator == "." || separator == ",") return core::ok();
+  return core::invalid_argument("the decimal separator must be '.' or ','");
+}
+
+core::Result<Value> read_number(const Value& value, const runtime::CellOptions& options, Arena& arena) {
+  if (value.kind == Value::Kind::number || value.is_null()) return value;
+  if (value.kind == Value::Kind::boolean) return Value::number(value.text == "true" ? "1" : "0");
+  if (is_null_cell(value, options)) return Value();
+  if (options.decimal.empty() && runtime::is_json_number(value.text)) return Value::number(value.text);
+  const auto number = runtime::read_number(value.text, options);
+  if (number) return Value::number(arena.keep(number.value()));
+  if (value.cell == Value::Cell::from_source) return core::invalid_argument(excerpt(value.text) + " " + number.error().message);
+  const bool has_comma = value.text.find(',') != value.text.npos;
+  return core::invalid_argument(describe(value) + " is not a number" + (has_comma ? " (name its decimal separator: number(…, ',') or number(…, '.'))" : ""));
+}
+
+core::Result<Value> number_function(const Call& call) {
+  auto options = call.document.cell_options(call.arguments[0]);
+  if (call.arguments.size() > 1) {
+    FLEXI_TRY(check_separator(call.text(1)));
+    options.decimal = call.text(1);
+  }
+  return read_number(call.arguments[0], options, call.arena());
+}
+
+core::Result<Value> try_number_function(const Call& call) {
+  const auto number = number_function(call);
+  return number ? number.value() : Value();
+}
+
+core::Result<Value> integer_function(const Call& call) {
+  constexpr std::int64_t kMaxDigits = 1000;
+  FLEXI_TRY(const auto number, number_function(call));
+  if (number.is_null()) return number;
+  auto [sign, exponent, digits] = Decimal::of(number.text);
+  if (exponent < std::ssize(digits) || exponent > kMaxDigits) return core::invalid_argument(describe(number) + " is not an integer (use round() or floor())");
+  digits.resize(std::max<std::int64_t>(exponent, 1), '0');
+  return Value::number(call.arena().keep(sign < 0 ? "-" + digits : digits));
+}
+
+constexpr Function kConversions[] = {
+    {.signature = "number(value[, separator])",
+     .run = number_function,
+     .checks = {nullptr, check_separator},
+     .summary = "A number with the same digits, or an error. A CSV cell follows its source's `decimal` and `null`",
+     .example = "number('1.234,50', ',')",
+     .result = "1234.50"},
+    {.signature = "try_number(value[, separator])",
+     .run = try_number_function,
+     .checks = {nullptr, check_separator},
+     .summary = "The same, with null instead of an error",
+     .example = "try_number('n/a')",
+     .result = "null"},
+    {.signature = "integer(value)", .run = integer_function, .summary = "An integer; a fraction is an error", .example = "integer('017.0')", .result = "17"},
+    {.signature = "bool(value)",
+     .run = [](const Call& call) { return to_boolean(call.arguments[0], call.document); },
+     .summary = "A boolean for true, yes, on, 1 and their opposites, or an error",
+     .example = "bool('Yes')",
+     .result = "true"},
+    {.signature = "string(value)",
+     .run = [](const Call& call) -> core::Result<Value> { return Value::string(call.text(0)); },
+     .summary = "Text: a number as it was written, an object or array as JSON",
+     .example = "string(17)",
+     .result = R"("17")"},
+};
+
+}  // namespace
+
+constinit const FunctionGroup kConversionFunctions{"Conversions", kConversions};
+
+bool is_null_cell(const Value& value, const runtime::CellOptions& options) {
+  return value.cell != Value::Cell::no && (runtime::trimmed(value.text).empty() || options.is_null(value.text));
+}
+
+core::Result<Value> to_number(const Value& value, const Document& document) { return read_number(value, document.cell_options(value), document.arena()); }
+
+core::Result<Value> to_boolean(const Value& value, const Document& document) {
+  if (value.is_null() || is_null_cell(value, document.cell_options(value))) return Value();
+  if (const auto flag = runtime::parse_switch(runtime::trimmed(value.text))) return Value::boolean(*flag);
+  return core::invalid_argument(describe(value) + " is not true, false, yes, no, on, off, 1 or 0");
+}
+
+Decimal Decimal::of(std::string_view number) {
+  constexpr std::int64_t kLargestExponent = 1'000'000'000;
+  Decimal decimal{.sign = number.starts_with('-') ? -1 : 1};
+  if (decimal.sign < 0) number.remove_prefix(1);
+  if (const auto mark = number.find_first_of("eE"); mark != number.npos) {
+    decimal.exponent = std::clamp<std::int64_t>(std::strtoll(std::string(number.substr(mark + 1)).c_str(), nullptr, 10), -kLargestExponent, kLargestExponent);
+    number = number.substr(0, mark);
+  }
+  decimal.digits = number;
+  std::erase(decimal.digits, '.');
+  const auto first = decimal.digits.find_first_not_of('0');
+  if (first == std::string::npos) return {};
+  decimal.exponent += std::ssize(number.substr(0, number.find('.'))) - static_cast<std::int64_t>(first);
+  decimal.digits = decimal.digits.substr(first, decimal.digits.find_last_not_of('0') + 1 - first);
+  return decimal;
+}
+
+}  // namespace flexi::expressions

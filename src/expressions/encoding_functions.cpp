@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#include <cctype>
+#include <charconv>
+
+#include "expressions/functions.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/hex.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+template <auto algorithm>
+core::Result<Value> hex_digest(const Call& call) {
+  static EVP_MD* const fetched = EVP_MD_fetch(nullptr, EVP_MD_get0_name(algorithm()), nullptr);  // a look-up costs more than a short digest
+  std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (!fetched || !EVP_Digest(call.text(0).data(), call.text(0).size(), digest.data(), &size, fetched, nullptr))
+    return core::invalid_argument("this system's OpenSSL does not offer it");
+  return call.string(runtime::to_hex(std::span(digest).first(size)));
+}
+
+core::Result<Value> hex_hmac(const Call& call) {
+  const auto text = call.text(0), key = call.text(1);
+  std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const std::uint8_t*>(text.data()), text.size(), digest.data(), &size))
+    return core::invalid_argument("this system's OpenSSL does not accept the key");
+  return call.string(runtime::to_hex(std::span(digest).first(size)));
+}
+
+core::Result<Value> decode_base64(const Call& call) {
+  const auto bytes = runtime::base64_decode_any(call.text(0));
+  if (!bytes) return core::invalid_argument(excerpt(call.text(0)) + " is not base64");
+  return call.string(*bytes);
+}
+
+/// Source: RFC 3986 section 2.3
+core::Result<Value> encode_url(const Call& call) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char c : call.text(0)) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (std::isalnum(byte) || c == '-' || c == '.' || c == '_' || c == '~') encoded += c;
+    else encoded.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
+  }
+  return call.string(encoded);
+}
+
+core::Result<Value> decode_url(const Call& call) {
+  const auto text = call.text(0);
+  std::string decoded;
+  for (std::size_t i = 0; i < text.size(); i += text[i] == '%' ? 3 : 1) {
+    auto byte = static_cast<std::uint8_t>(text[i]);
+    if (text[i] == '%' && (i + 3 > text.size() || std::from_chars(&text[i + 1], &text[i] + 3, byte, 16).ptr != &text[i] + 3))
+      return core::invalid_argument(excerpt(text) + " has a % without two hexadecimal digits");
+    decoded += static_cast<char>(byte);
+  }
+  return call.string(decoded);
+}
+
+constexpr Function kEncodings[] = {
+    {.signature = "base64_encode(text)",
+     .run = [](const Call& call) -> core::Result<Value> { return call.string(runtime::base64_encode(call.text(0))); },
+     .summary = "Base64 with padding",
+     .example = "base64_encode('hi')",
+     .result = R"("aGk=")"},
+    {.signature = "base64_decode(text)",
+     .run = decode_base64,
+     .summary = "The bytes; padding is optional, and the URL alphabet is accepted",
+     .example = "base64_decode('aGk')",
+     .result = R"("hi")"},
+    {.signature = "url_encode(text)",
+     .run = encode_url,
+     .summary = "The text with all but letters, digits and `-._~` percent-encoded",
+     .example = "url_encode('a b/ü')",
+     .result = R"("a%20b%2F%C3%BC")"},
+    {.signature = "url_decode(text)",
+     .run = decode_url,
+     .summary = "The reverse; `+` stays (`parse form` reads a query)",
+     .example = "url_decode('a%20b+c')",
+     .result = R"("a b+c")"},
+    {.signature = "md5(text)", .run = hex_digest<EVP_md5>, .summary = "32 hexadecimal digits", .example = "substr(md5('abc'), 1, 8)", .result = R"("90015098")"},
+    {.signature = "sha1(text)", .run = hex_digest<EVP_sha1>, .summary = "40 hexadecimal digits", .example = "substr(sha1('abc'), 1, 8)", .result = R"("a9993e36")"},
+    {.signature = "sha256(text)",
+     .run = hex_digest<EVP_sha256>,
+     .summary = "64 hexadecimal digits",
+     .example = "substr(sha256('abc'), 1, 8)",
+     .result = R"("ba7816bf")"},
+    {.signature = "sha512(text)",
+     .run = hex_digest<EVP_sha512>,
+     .summary = "128 hexadecimal digits",
+     .example = "substr(sha512('abc'), 1, 8)",
+     .result = R"("ddaf35a1")"},
+    {.signature = "hmac_sha256(text, key)",
+     .run = hex_hmac,
+     .summary = "64 hexadecimal digits, which cannot be guessed without the key",
+     .example = "substr(hmac_sha256('abc', 'key'), 1, 8)",
+     .result = R"("9c196e32")"},
+};
+
+}  // namespace
+
+constinit const FunctionGroup kEncodingFunctions{"Encodings and hashes", kEncodings};
+
+}  // namespace flexi::expressions

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "expressions/expression.hpp"
+
+#include <set>
+
+#include "expressions/functions.hpp"
+#include "runtime/config/spelling.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+bool uses_extensions(std::span<const Token> tokens) {
+  for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
+    const auto* function = tokens[i].kind == Token::Kind::word && tokens[i + 1].is("(") ? find_function(tokens[i].value) : nullptr;
+    if (tokens[i].kind == Token::Kind::field || tokens[i].is("regexp") || (function && !function->replaces_builtin)) return true;
+  }
+  return false;
+}
+
+/// Refuses what SQLite would accept with another meaning, or report at the wrong place.
+Parsed<void> check_tokens(std::span<const Token> tokens) {
+  constexpr std::size_t kMaxNesting = 100;
+  std::vector<std::size_t> open;
+  for (const auto& token : tokens) {
+    if (token.is_any({"$", "?", ":", "@", "#", "{"})) return SyntaxError{token.offset, "unexpected " + token.value + " (a field is written $.name)"};
+    if (token.is("(")) open.push_back(token.offset);
+    if (open.size() > kMaxNesting) return SyntaxError{token.offset, "the parentheses are nested too deeply"};
+    if (!token.is(")")) continue;
+    if (open.empty()) return SyntaxError{token.offset, "this parenthesis was not opened"};
+    open.pop_back();
+  }
+  if (!open.empty()) return SyntaxError{open.back(), "this parenthesis is not closed"};
+  for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
+    if (tokens[i].is_any({"=", "==", "!=", "<>"}) && tokens[i + 1].is("null")) return SyntaxError{tokens[i].offset, "write IS NULL or IS NOT NULL"};
+    if (tokens[i].is("&") && tokens[i + 1].is("&")) return SyntaxError{tokens[i].offset, "write AND"};
+  }
+  return core::ok();
+}
+
+std::string function_hint(const std::string& name) {
+  if (const auto* function = find_function(name)) return " (write " + std::string(function->signature) + ")";
+  std::set<std::string> names;
+  for (const auto* group : function_groups())
+    for (const auto& function : group->functions)
+      if (!group->title.empty()) names.emplace(function.name());
+  const auto* nearest = runtime::nearest_name(name, names);
+  return nearest ? " (did you mean " + *nearest + "?)" : " (see `flexiconnect functions`)";
+}
+
+SyntaxError explain(SyntaxError error, std::span<const Token> tokens) {
+  const auto& token = *std::find_if(tokens.begin(), tokens.end() - 1, [&error](auto& each) { return each.end() > error.offset; });
+  auto& message = error.message;
+  if (message.ends_with("syntax error")) {
+    message = token.kind == Token::Kind::end ? "syntax error: the expression is incomplete" : "syntax error at " + std::string(token.text);
+  } else if (message.starts_with("no such column: ")) {
+    const auto name = token.kind == Token::Kind::quoted_name ? token.value : message.substr(message.find(": ") + 2);
+    message += " (a field is written $." + name + ", and text '" + name + "')";
+  } else if (message.find(" function") != message.npos) {
+    message += function_hint(token.value);
+  }
+  return error;
+}
+
+/// With each field replaced by a number of the same length, SQLite's offsets are those of the text.
+Parsed<void> check_syntax(Program program, std::span<const Token> tokens) {
+  FLEXI_TRY(check_tokens(tokens));
+  for (const auto& token : tokens)
+    if (token.kind == Token::Kind::field) program.sql.replace(token.offset, token.text.size(), "0" + std::string(token.text.size() - 1, ' '));
+  const auto prepared = Statement::prepare(program);
+  if (!prepared) return explain(prepared.error(), tokens);
+  return core::ok();
+}
+
+}  // namespace
+
+Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view text, Use use, Dialect dialect) {
+  FLEXI_TRY(const auto tokens, tokenize(text));
+  auto expression = std::make_shared<Expression>();
+  auto& program = expression->program_;
+  program.sql = program.text = text;
+  program.is_strict = dialect == Dialect::strict || uses_extensions(tokens);
+  program.yields = use == Use::condition ? Program::Yields::truth : program.is_strict ? Program::Yields::value : Program::Yields::text;
+  for (const auto& token : tokens)
+    if (const auto* column = std::ranges::find(kColumns, runtime::in_lower_case(token.value)); column != kColumns.end() && token.kind != Token::Kind::string)
+      program.columns.set(column - kColumns.begin());
+
+  if (program.yields == Program::Yields::value) {
+    expression->is_field_ = tokens.size() == 2 && tokens[0].kind == Token::Kind::field;
+    expression->is_number_ = runtime::is_json_number(text);
+    if (expression->is_field_) program.fields = {tokens[0].path};
+    if (expression->is_field_ || expression->is_number_) return expression;
+  }
+  if (program.is_strict) {
+    FLEXI_TRY(check_syntax(program, tokens));
+    FLEXI_TRY(auto rewritten, rewrite(tokens, use));
+    program.sql = std::move(rewritten.sql);
+    program.fields = std::move(rewritten.fields);
+  }
+  auto statement = Statement::prepare(program);
+  if (!statement && program.is_strict)
+    return SyntaxError{0, "the expression is too complex (" + statement.error().message + "): divide it among several steps"};
+  if (!statement) return explain(statement.error(), tokens);
+  expression->idle_.push_back(std::move(statement).value());
+  return expression;
+}
+
+core::Result<Value> Expression::evaluate(Document& document) const {
+  if (is_field_) return document.field(program_.fields.front());
+  if (is_number_) return Value::number(program_.text);
+  std::unique_lock lock(mutex_);
+  if (idle_.empty()) {
+    auto prepared = Statement::prepare(program_);
+    if (!prepared) return core::internal(prepared.error().message);
+    idle_.push_back(std::move(prepared).value());
+  }
+  auto statement = std::move(idle_.back());
+  idle_.pop_back();
+  lock.unlock();
+  auto value = statement->evaluate(document);
+  lock.lock();
+  idle_.push_back(std::move(statement));
+  return value;
+}
+
+core::Result<bool> Expression::test(Document& document) const {
+  FLEXI_TRY(const auto value, evaluate(document));
+  return value.text == "true";
+}
+
+std::vector<std::string> origin_names(std::string_view text) {
+  std::vector<std::string> names;
+  const auto tokens = tokenize(text);
+  for (std::size_t i = 0; tokens && i + 2 < tokens.value().size(); ++i)
+    if (const auto* call = &tokens.value()[i]; call[0].value == "origin" && call[1].is("(")) names.push_back(origin_key(call[2].value));
+  return names;
+}
+
+}  // namespace flexi::expressions

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// The functions that the rewriter inserts. The last argument of each is the text of its operand.
+
+#include <limits>
+#include <tuple>
+
+#include "expressions/functions.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+using core::Result;
+using Kind = Value::Kind;
+
+core::Error operand_error(const Call& call, const std::string& problem) { return core::invalid_argument(std::string(call.arguments.back().text) + problem); }
+
+Result<Value> named(const Call& call, Result<Value> result) {
+  if (!result) return operand_error(call, ": " + result.error().message);
+  return result;
+}
+
+Result<Value> require_number(const Call& call) {
+  auto value = call.arguments[0];
+  if (value.cell != Value::Cell::no) {
+    FLEXI_TRY(value, named(call, to_number(value, call.document)));
+  }
+  if (value.kind == Kind::string || value.is_container()) return operand_error(call, " is " + describe(value) + ", not a number (convert text with number())");
+  if (value.text.size() > std::numeric_limits<std::int64_t>::digits10 && value.text.find_first_of(".eE") == value.text.npos && !value.to_integer())
+    return operand_error(call, " is " + describe(value) + ", which exceeds 64 bits (compare it as text, with string())");
+  return value;
+}
+
+/// printf() would print null as 0.
+Result<Value> require_present_number(const Call& call) {
+  FLEXI_TRY(const auto value, require_number(call));
+  if (value.is_null()) return operand_error(call, " is missing or null (give it a default with coalesce())");
+  return value;
+}
+
+Result<Value> require_text(const Call& call) {
+  const auto& value = call.arguments[0];
+  if (value.kind == Kind::string) return value;
+  return operand_error(call, " is " + describe(value) + ", but is compared with text (convert it with string(), or remove the quotes)");
+}
+
+Result<Value> require_truth(const Call& call) {
+  const auto& value = call.arguments[0];
+  if (value.cell != Value::Cell::no) return named(call, to_boolean(value, call.document));
+  if (value.kind == Kind::boolean || value.kind == Kind::number) return value;
+  return operand_error(call, " is " + describe(value) + ", not true or false (use bool(), a comparison, or IS NOT NULL)");
+}
+
+Result<Value> require_scalar(const Call& call) {
+  const auto& value = call.arguments[0];
+  if (!value.is_container()) return Value::string(value.text);
+  return operand_error(call, " is " + describe(value) + " (count elements with json_array_length())");
+}
+
+Result<Value> divide(const Call& call) {
+  FLEXI_TRY(const auto left, to_number(call.arguments[0], call.document));
+  FLEXI_TRY(const auto right, to_number(call.arguments[1], call.document));
+  if (right.to_double() == 0) return operand_error(call, " divides by zero (for null instead, divide by nullif(…, 0))");
+  const auto dividend = left.to_integer(), divisor = right.to_integer();
+  const bool is_whole = dividend && divisor && *dividend != std::numeric_limits<std::int64_t>::min() && *dividend % *divisor == 0;
+  return is_whole ? Value::integer(*dividend / *divisor, call.arena()) : Value::real(left.to_double() / right.to_double(), call.arena());
+}
+
+int compare_numbers(std::string_view left, std::string_view right) {
+  const auto a = Decimal::of(left), b = Decimal::of(right);
+  if (a.sign != b.sign) return a.sign - b.sign;
+  if (a.exponent != b.exponent) return a.exponent < b.exponent ? -a.sign : a.sign;
+  return a.sign * std::clamp(a.digits.compare(b.digits), -1, 1);
+}
+
+enum class Comparison { equality, order };
+
+/// Compares the first argument with another one. @return negative, zero or positive; none if either is null
+Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparison comparison) {
+  auto left = call.arguments[0], right = call.arguments[other];
+  const auto is_numeric = [](const Value& value) { return value.kind == Kind::number || value.kind == Kind::boolean; };
+  const auto is_numeric_cell = [&call](const Value& value) { return value.cell != Value::Cell::no && to_number(value, call.document); };
+  if (left.is_null() || right.is_null()) return std::nullopt;
+  if (is_numeric(left) || is_numeric(right) || (comparison == Comparison::order && is_numeric_cell(left) && is_numeric_cell(right)))
+    for (auto* value : {&left, &right}) {
+      if (!is_numeric(*value) && value->cell == Value::Cell::no) continue;
+      FLEXI_TRY(*value, named(call, to_number(*value, call.document)));
+      if (value->is_null()) return std::nullopt;
+    }
+  if (left.kind != right.kind) return operand_error(call, " compares " + describe(left) + " with " + describe(right) + " (use number() or string())");
+  if (left.kind == Kind::number) return std::optional(compare_numbers(left.text, right.text));
+  FLEXI_TRY(const auto left_text, text_of(left, call.arena()));
+  FLEXI_TRY(const auto right_text, text_of(right, call.arena()));
+  return std::optional(left_text.compare(right_text));
+}
+
+template <Comparison comparison>
+Result<Value> sign_of(const Call& call) {
+  FLEXI_TRY(const auto sign, compare(call, 1, comparison));
+  return sign ? Value::integer(*sign, call.arena()) : Value();
+}
+
+Result<Value> is_distinct(const Call& call) {
+  FLEXI_TRY(const auto sign, compare(call, 1, Comparison::equality));
+  return Value::boolean(sign ? *sign != 0 : !(call.arguments[0].is_null() && call.arguments[1].is_null()));
+}
+
+Result<Value> is_outside(const Call& call) {
+  FLEXI_TRY(const auto low, compare(call, 1, Comparison::order));
+  FLEXI_TRY(const auto high, compare(call, 2, Comparison::order));
+  if (low.value_or(0) < 0 || high.value_or(0) > 0) return Value::boolean(true);
+  return low && high ? Value::boolean(false) : Value();
+}
+
+Result<Value> note_date_input(const Call& call) {
+  call.date_input = call.arguments[0];
+  call.date_input.text = call.arena().keep(call.date_input.text);
+  return call.arguments[0];
+}
+
+/// SQLite's date functions return NULL for what they cannot read.
+Result<Value> require_date(const Call& call) {
+  const auto input = std::exchange(call.date_input, {});
+  if (!call.arguments[0].is_null() || input.is_null() || (input.cell != Value::Cell::no && input.text.empty())) return call.arguments[0];
+  return operand_error(call, " cannot read " + describe(input) + " (convert it with timestamp(), parse_time() or from_epoch())");
+}
+
+constexpr auto kValues = Function::Arguments::values, kNullable = Function::Arguments::nullable;
+constexpr Function kChecks[] = {
+    {"_number(value, name)", require_number, kValues},
+    {"_format_number(value, name)", require_present_number, kNullable},
+    {"_text(value, name)", require_text, kValues},
+    {"_truth(value, name)", require_truth, kValues},
+    {"_scalar(value, name)", require_scalar, kValues},
+    {"_divide(left, right, name)", divide, kValues},
+    {"_order(left, right, name)", sign_of<Comparison::order>, kValues},
+    {"_difference(left, right, name)", sign_of<Comparison::equality>, kValues},
+    {"_distinct(left, right, name)", is_distinct, kNullable},
+    {"_outside(value, low, high, name)", is_outside, kNullable},
+    {"_date_input(value, name)", note_date_input, kNullable},
+    {"_date_result(value, name)", require_date, kNullable},
+};
+
+}  // namespace
+
+constinit const FunctionGroup kOperandChecks{"", kChecks};
+
+}  // namespace flexi::expressions

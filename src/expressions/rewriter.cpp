@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "expressions/rewriter.hpp"
+
+#include "expressions/functions.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+/// What is known of an operand before it is evaluated. An `opaque` one must not be wrapped: a row, NULL, or text with a collation.
+enum class Type { unknown, number, text, boolean, opaque };
+
+struct Operand {
+  std::size_t first = 0, last = 0;  ///< its tokens
+  Type type = Type::unknown;
+};
+
+/// Source: https://sqlite.org/lang_expr.html section 2
+enum class Precedence { none, logical_or, logical_and, equality, order, bits, sum, product, concatenation, collation };
+
+Precedence precedence_of(const Token& token) {
+  if (token.is("or")) return Precedence::logical_or;
+  if (token.is("and")) return Precedence::logical_and;
+  if (token.is_any({"=", "==", "!=", "<>", "is", "in", "between", "like", "glob", "regexp", "isnull", "notnull", "not"})) return Precedence::equality;
+  if (token.is_any({"<", "<=", ">", ">="})) return Precedence::order;
+  if (token.is_any({"&", "|", "<<", ">>"})) return Precedence::bits;
+  if (token.is_any({"+", "-"})) return Precedence::sum;
+  if (token.is_any({"*", "/", "%"})) return Precedence::product;
+  if (token.is_any({"||", "->", "->>"})) return Precedence::concatenation;
+  return token.is("collate") ? Precedence::collation : Precedence::none;
+}
+
+bool starts_operand(const Token& token) {
+  if (token.kind == Token::Kind::symbol) return token.is_any({"(", "-", "+", "~"});
+  return token.kind != Token::Kind::end && !token.is_any({"select", "distinct", "all", "from", "where", "by", "having", "limit", "offset", "as", "on", "join",
+                                                          "values", "when", "then", "else", "end", "and", "between"});
+}
+
+bool is_date_function(const Token& name) { return name.is_any({"date", "time", "datetime", "julianday", "unixepoch", "strftime"}); }
+
+/// The check for an argument of one of SQLite's own functions. Empty: it takes anything.
+std::string_view argument_check(const Token& name, std::size_t index) {
+  if (name.is_any({"abs",   "round", "ceil", "ceiling", "floor", "trunc", "sign", "sqrt", "pow",  "power", "exp",  "ln",    "log",     "log2",
+                   "log10", "mod",   "sum",  "total",   "avg",   "sin",   "cos",  "tan",  "asin", "acos",  "atan", "atan2", "radians", "degrees"}))
+    return "_number";
+  if (name.is_any({"trim", "ltrim", "rtrim", "replace", "instr", "hex", "group_concat", "concat", "concat_ws"})) return "string";
+  if (name.is("length")) return "_scalar";
+  if (name.is_any({"substr", "substring"})) return index == 0 ? "string" : "_number";
+  if (name.is_any({"json_array", "json_quote", "json_group_array"})) return "_json";
+  if (name.is_any({"json_object", "json_group_object"})) return index % 2 == 1 ? "_json" : "string";
+  if (name.is_any({"json_set", "json_insert", "json_replace"}) && index > 0 && index % 2 == 0) return "_json";
+  if (is_date_function(name) && index == (name.is("strftime") ? 1 : 0)) return "_date_input";
+  return name.is("iif") && index == 0 ? "_truth" : "";
+}
+
+/// The check for each argument after a constant format of printf().
+std::vector<std::string_view> format_checks(std::string_view format) {
+  std::vector<std::string_view> checks;
+  for (auto at = format.find('%'); at != format.npos; at = format.find('%', at + 1)) {
+    const auto end = format.find_first_not_of("-+ #!,.*l0123456789", at + 1);
+    if (end == format.npos) break;
+    checks.insert(checks.end(), std::ranges::count(format.substr(at, end - at), '*'), "_number");
+    at = end;
+    if (format[end] != '%') checks.emplace_back(std::string_view("szcqQw").find(format[end]) == format.npos ? "_format_number" : "string");
+  }
+  return checks;
+}
+
+class Rewriter {
+ public:
+  explicit Rewriter(std::span<const Token> tokens) : tokens_(tokens) {
+    for (const auto& token : tokens) sql_.emplace_back(token.text);
+  }
+
+  Parsed<Rewritten> run(Use use) {
+    const auto whole = use == Use::value ? value() : require(expression(), Type::boolean);
+    if (peek().kind != Token::Kind::end) sequence();  // a SELECT without parentheses
+    else if (use == Use::condition && whole.type == Type::text) return SyntaxError{0, "this is text, not a condition"};
+    if (error_) return *error_;
+    for (const auto& text : sql_) result_.sql.append(text).append(" ");
+    return std::move(result_);
+  }
+
+ private:
+  const Token& peek() const { return tokens_[at_]; }
+  const Token& take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
+  bool accept(std::string_view name) { return peek().is(name) && take().is(name); }
+  Operand since(std::size_t first, Type type) const { return {.first = first, .last = std::max(at_, first + 1) - 1, .type = type}; }
+
+  /// The internal functions also get the operand's text, for their errors.
+  void wrap(const Operand& operand, std::string_view function) {
+    constexpr std::size_t kMaxNameBytes = 80;
+    if (operand.type == Type::opaque || function.empty()) return;
+    sql_[operand.first].insert(0, std::string(function) + "(");
+    auto& end = sql_[operand.last];
+    if (function.starts_with('_')) {
+      const auto& first = tokens_[operand.first];
+      const std::string_view name(first.text.data(), tokens_[operand.last].end() - first.offset);
+      end += ", '";
+      for (const char c : name.size() > kMaxNameBytes ? "an operand" : name) end.append(c == '\'' ? 2 : 1, c);
+      end += "'";
+    }
+    end += ")";
+  }
+
+  Operand require(const Operand& operand, Type type) {
+    if (operand.type != type) wrap(operand, type == Type::number ? "_number" : type == Type::text ? "_text" : type == Type::boolean ? "_truth" : "");
+    return operand;
+  }
+
+  void stringify(const Operand& operand) {
+    if (operand.type == Type::boolean) wrap(operand, "bool");
+    if (operand.type != Type::text) wrap(operand, "string");
+  }
+
+  /// Makes all operands agree with those whose type is known. @return whether there is such a type
+  bool unify(std::span<const Operand> operands) {
+    for (const auto type : {Type::number, Type::boolean, Type::text}) {
+      if (std::ranges::count(operands, type, &Operand::type) == 0) continue;
+      for (const auto& operand : operands) require(operand, type);
+      return true;
+    }
+    return false;
+  }
+
+  /// A comparison whose result is kept yields true or false, instead of 1 or 0.
+  Operand value() {
+    const auto operand = expression();
+    if (operand.type == Type::boolean) wrap(operand, "bool");
+    return operand;
+  }
+
+  Operand expression(Precedence above = Precedence::none) {
+    if (!starts_operand(peek())) return since(at_, Type::opaque);
+    const auto first = at_;
+    auto left = since(first, primary());
+    while (precedence_of(peek()) > above) left = since(first, infix(left));
+    return left;
+  }
+
+  /// The expressions up to the closing parenthesis, skipping the commas and keywords between them.
+  std::vector<Operand> sequence() {
+    std::vector<Operand> operands;
+    while (peek().kind != Token::Kind::end && !accept(")")) {
+      if (starts_operand(peek())) operands.push_back(value());
+      else take();
+    }
+    return operands;
+  }
+
+  Type primary() {
+    const auto first = at_;
+    const auto& token = take();
+    if (token.kind == Token::Kind::field) {
+      sql_[first] = "_field(" + std::to_string(result_.fields.size()) + ")";
+      result_.fields.push_back(token.path);
+      return Type::unknown;
+    }
+    if (token.kind == Token::Kind::number) return Type::number;
+    if (token.kind == Token::Kind::string) return Type::text;
+    if (token.kind == Token::Kind::blob || token.is("null")) return Type::opaque;
+    if (token.is_any({"true", "false"})) return Type::boolean;
+    if (token.is_any({"-", "+", "~", "not"})) {
+      const auto type = token.is("not") ? Type::boolean : Type::number;
+      require(expression(token.is("not") ? Precedence::logical_and : Precedence::collation), type);
+      return type;
+    }
+    if (token.is("(")) {
+      const bool is_query = peek().is_any({"select", "with", "values"});
+      const auto items = sequence();
+      return is_query ? Type::unknown : items.size() == 1 ? items.front().type : Type::opaque;
+    }
+    if (token.is("case")) return branches();
+    if (accept("(")) return token.is("cast") ? cast() : call(first);
+    while (accept(".")) take();
+    return Type::unknown;
+  }
+
+  Type branches() {
+    const bool has_base = !peek().is("when");
+    std::vector<Operand> compared{expression()};
+    while (accept("when")) {
+      if (has_base) compared.push_back(expression());
+      else require(expression(), Type::boolean);
+      if (accept("then")) value();
+    }
+    if (accept("else")) value();
+    accept("end");
+    unify(compared);
+    return Type::unknown;
+  }
+
+  Type cast() {
+    const auto operand = expression();
+    accept("as");
+    const auto& name = peek();
+    sequence();
+    if (name.is("blob")) return Type::opaque;
+    if (name.is_any({"text", "varchar", "char"})) {
+      stringify(operand);
+      return Type::text;
+    }
+    if (!name.is_any({"integer", "int", "bigint", "smallint", "real", "float", "double", "numeric", "decimal"}))
+      error_ = {name.offset, "CAST takes INTEGER, REAL or TEXT (for other types, use bool(), string(), json() or timestamp())"};
+    wrap(operand, "number");
+    wrap(operand, "_number");
+    return Type::number;
+  }
+
+  Type call(std::size_t first) {
+    const auto& name = tokens_[first];
+    const auto arguments = sequence();
+    const auto* format = name.is_any({"printf", "format"}) && !arguments.empty() ? constant(arguments[0]) : nullptr;
+    const auto formatted = format_checks(format ? format->value : "");
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      wrap(arguments[i], i > 0 && i <= formatted.size() ? formatted[i - 1] : argument_check(name, i));
+      check_constant(name, i, arguments[i]);
+    }
+    if (name.is_any({"min", "max"})) unify(arguments);
+    if (is_date_function(name)) wrap(since(first, Type::unknown), "_date_result");
+    while (accept("filter") || accept("over"))
+      if (take().is("(")) sequence();
+    return name.is("exists") ? Type::boolean : Type::unknown;
+  }
+
+  const Token* constant(const Operand& operand) const {
+    return operand.first == operand.last && operand.type == Type::text ? &tokens_[operand.first] : nullptr;
+  }
+
+  void check_constant(const Token& name, std::size_t index, const Operand& argument) {
+    const auto* function = find_function(name.value);
+    const auto* text = constant(argument);
+    if (!function || index >= function->checks.size() || !function->checks[index]) return;
+    if (!text && function->needs_constants) error_ = {tokens_[argument.first].offset, name.value + "() takes a name in single quotes"};
+    if (!text) return;
+    if (const auto checked = function->checks[index](text->value); !checked) error_ = {text->offset, checked.error().message};
+  }
+
+  Type infix(const Operand& left) {
+    const auto precedence = precedence_of(peek());
+    if (precedence == Precedence::equality || precedence == Precedence::order) {
+      comparison(left, precedence);
+      return Type::boolean;
+    }
+    const auto at = at_;
+    const auto& symbol = take();
+    const auto right = expression(precedence);
+    if (precedence == Precedence::collation) return Type::opaque;
+    if (symbol.is_any({"->", "->>"})) return Type::unknown;
+    if (symbol.is("||")) {
+      stringify(left);
+      stringify(right);
+      return Type::text;
+    }
+    const auto type = precedence <= Precedence::logical_and ? Type::boolean : Type::number;
+    require(left, type);
+    require(right, type);
+    if (symbol.is("/")) {
+      sql_[at] = ",";
+      wrap(since(left.first, type), "_divide");
+    }
+    return type;
+  }
+
+  void comparison(const Operand& left, Precedence precedence) {
+    accept("not");
+    const auto at = at_;
+    const auto& symbol = take();
+    if (symbol.is_any({"isnull", "notnull", "null"})) return;
+    if (symbol.is("in") && accept("(")) return membership(left);
+    if (symbol.is("is"))
+      for (const auto* word : {"not", "distinct", "from"}) accept(word);
+    std::vector operands{left, expression(precedence)};
+    if (symbol.is_any({"like", "glob", "regexp"})) {
+      check_constant(symbol, 0, operands[1]);
+      for (const auto& operand : operands) stringify(operand);
+      if (accept("escape")) expression(precedence);
+      return;
+    }
+    if (symbol.is("between") && accept("and")) operands.push_back(expression(precedence));
+    if (symbol.is("in") || unify(operands) || std::ranges::count(operands, Type::opaque, &Operand::type) > 0) return;
+    // The types are known only at run time, so one function sees all operands.
+    const bool is_negated = tokens_[at - 1].is("not") || (symbol.is("is") && (operands[1].first - at == 2 || operands[1].first - at == 3));
+    for (std::size_t i = 1; i < operands.size(); ++i) {
+      for (auto between = operands[i - 1].last + 1; between < operands[i].first; ++between) sql_[between].clear();
+      sql_[operands[i].first - 1] = ",";
+    }
+    const auto* function = symbol.is("between") ? "_outside" : symbol.is("is") ? "_distinct" : precedence == Precedence::order ? "_order" : "_difference";
+    wrap(since(left.first, Type::number), function);
+    sql_[operands.back().last] += (symbol.kind == Token::Kind::symbol ? symbol.value : is_negated ? "!=" : "=") + " 0";
+  }
+
+  void membership(const Operand& left) {
+    const bool is_query = peek().is_any({"select", "with", "values"});
+    auto items = sequence();
+    const auto has = [&items](Type type) { return std::ranges::count(items, type, &Operand::type) > 0; };
+    if (is_query || (has(Type::text) && (has(Type::number) || has(Type::boolean)))) return;  // a mixed list expects both
+    items.push_back(left);
+    unify(items);
+  }
+
+  const std::span<const Token> tokens_;
+  std::vector<std::string> sql_;  ///< what each token becomes
+  std::size_t at_ = 0;
+  Rewritten result_;
+  std::optional<SyntaxError> error_;
+};
+
+}  // namespace
+
+Parsed<Rewritten> rewrite(std::span<const Token> tokens, Use use) { return Rewriter(tokens).run(use); }
+
+}  // namespace flexi::expressions

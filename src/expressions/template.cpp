@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "expressions/template.hpp"
+
+#include "expressions/expression.hpp"
+
+namespace flexi::expressions {
+
+namespace {
+
+struct Placeholder {
+  std::string_view before, expression;
+};
+
+/// Removes the text up to the end of the next complete placeholder.
+std::optional<Placeholder> take_placeholder(std::string_view& text) {
+  const auto open = text.find("{{");
+  char quote = 0;
+  for (auto at = open; at < text.size(); ++at) {
+    if (quote == 0 && text.substr(at).starts_with("}}")) {
+      const Placeholder placeholder{text.substr(0, open), runtime::trimmed(text.substr(open + 2, at - open - 2))};
+      text.remove_prefix(at + 2);
+      return placeholder;
+    }
+    if (text[at] == quote) quote = 0;
+    else if (quote == 0 && (text[at] == '\'' || text[at] == '"')) quote = text[at];
+  }
+  return std::nullopt;
+}
+
+struct CompiledTemplate final : Template {
+  std::vector<std::pair<std::string, std::shared_ptr<const Expression>>> parts;  ///< each expression, and the text before it
+  std::string ending;
+  Escape escape;
+
+  core::Result<void> append(const Expression& expression, Document& document, std::string& out) const {
+    FLEXI_TRY(const auto value, expression.evaluate(document));
+    if (value.is_null()) return core::invalid_argument("the value is missing or null (give it a default with coalesce())");
+    if (value.is_container()) return core::invalid_argument("the value is " + describe(value));
+    if (const auto escaped = escape(value.text, out); !escaped) return core::invalid_argument(excerpt(value.text) + " " + escaped.error().message);
+    return core::ok();
+  }
+
+  core::Result<std::string> render(const core::Entry& entry, std::string_view action) const override {
+    Arena arena;
+    Document document(entry, action, arena);
+    std::string text;
+    for (const auto& [before, expression] : parts)
+      if (const auto appended = append(*expression, document, text += before); !appended)
+        return core::invalid_argument("{{ " + expression->text() + " }}: " + appended.error().message);
+    return text += ending;
+  }
+};
+
+}  // namespace
+
+core::Result<std::shared_ptr<const Template>> Template::compile(std::string_view text, Escape escape) {
+  auto compiled = std::make_shared<CompiledTemplate>();
+  while (const auto placeholder = take_placeholder(text)) {
+    const auto source = placeholder->expression;
+    auto expression = Expression::compile(source, Use::value);
+    if (!expression)
+      return core::invalid_argument("{{ " + std::string(source) + " }}, column " + std::to_string(column_at(source, expression.error().offset)) + ": " +
+                                    expression.error().message);
+    compiled->parts.emplace_back(placeholder->before, std::move(expression).value());
+  }
+  if (text.find("{{") != text.npos) return core::invalid_argument("a {{ has no closing }}");
+  compiled->ending = text;
+  compiled->escape = std::move(escape);
+  return compiled;
+}
+
+std::vector<std::string> Template::origin_names(std::string_view text) {
+  std::vector<std::string> names;
+  while (const auto placeholder = take_placeholder(text)) std::ranges::move(expressions::origin_names(placeholder->expression), std::back_inserter(names));
+  return names;
+}
+
+}  // namespace flexi::expressions

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "pipeline/flow.hpp"
+#include "pipeline/spans.hpp"
+
+namespace flexi::pipeline {
+
+/// Collects the outputs of one cursor's steps or `action:` destination, and appends them in the transaction that advances that cursor.
+/// Lifetime/threads: one thread, for one commit
+class Forwarder {
+ public:
+  /// @param action FlowRow::first_action
+  Forwarder(const DestinationSpec& spec, const std::string& action);
+
+  /// @param input with its context @param index of the output among those of its input
+  void add(const core::Entry& input, std::size_t index, const core::Steps::Output& output);
+  std::size_t size() const { return size_; }
+  std::size_t bytes() const { return bytes_; }
+  /// The output that was added last.
+  core::Entry back() const { return (*parts_.back().batch)[parts_.back().batch->size() - 1]; }
+
+  /// Takes the receiving flow's write lock. May be repeated with a new transaction. @param from the cursor's flow
+  core::Result<void> commit(Flow& from, core::Transaction& transaction) const;
+
+ private:
+  struct Part {
+    std::shared_ptr<core::Batch> batch;
+    std::string hops;
+    bool has_text_ids = false;
+    Spans spans{};
+  };
+
+  Flow* const into_;
+  const bool is_steps_;
+  const std::string producer_;
+  std::vector<Part> parts_;
+  std::size_t size_ = 0, bytes_ = 0;
+};
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "steps/chain.hpp"
+
+#include <set>
+
+#include "runtime/config/spelling.hpp"
+
+namespace flexi::steps {
+
+namespace {
+
+constexpr std::size_t kMaxSteps = 100, kMaxPrefetchedInputs = 512;
+constexpr std::size_t kMaxRunBytes = 32 << 20, kMaxWorkingBytes = 1 << 30;
+
+SyntaxError unknown_verb(const Token& token) {
+  std::set<std::string> names;
+  std::string list;
+  for (const auto* verb : all_verbs()) list += (list.empty() ? "" : ", ") + *names.emplace(verb->name).first;
+  const auto* nearest = runtime::nearest_name(token.value, names);
+  return {token.offset, "a step begins with one of " + list + (nearest ? "; did you mean " + *nearest + "?" : "")};
+}
+
+/// A table reads every string of a CSV row by the source's conventions, so it would take a computed "1.234" for 1234.
+core::Result<void> check_computed_cells(Document& document) {
+  const core::Headers format{document.entry().cell_format};
+  if (!document.has_cells() || !document.is_changed() || format.find("decimal") != ",") return core::ok();
+  FLEXI_TRY(const auto root, document.root());
+  for (const auto& [name, literal, value] : root.members())
+    if (value.kind == Value::Kind::string && value.cell != Value::Cell::from_source && value.text.find('.') != value.text.npos &&
+        runtime::is_json_number(value.text) && runtime::read_number(value.text, {.decimal = ","}))
+      return core::invalid_argument(std::string(literal) + " is " + describe(value) +
+                                    ", which is ambiguous in a row with decimal commas (convert it with number())");
+  return core::ok();
+}
+
+}  // namespace
+
+std::string StepError::text() const { return "step " + std::to_string(step) + (column == 0 ? "" : ", column " + std::to_string(column)) + ": " + message; }
+
+Chain::Checked<std::unique_ptr<Chain>> Chain::compile(std::span<const std::string> texts, Environment environment) {
+  if (texts.size() > kMaxSteps) return StepError{.step = kMaxSteps + 1, .message = "an action has at most " + std::to_string(kMaxSteps) + " steps"};
+  auto chain = std::make_unique<Chain>();
+  chain->environment_ = std::move(environment);
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    if (const auto added = chain->add(texts[i]); !added)
+      return StepError{.step = i + 1, .column = expressions::column_at(texts[i], added.error().offset), .message = added.error().message};
+    if (!chain->environment_.read_file) continue;
+    if (const auto opened = chain->links_.back().step->open(); !opened) return StepError{.step = i + 1, .message = opened.error().message};
+  }
+  return chain;
+}
+
+Parsed<void> Chain::add(const std::string& text) {
+  FLEXI_TRY(const auto tokens, expressions::tokenize(text));
+  const auto verb = std::ranges::find_if(all_verbs(), [&tokens](auto* each) { return tokens.front().is(each->name); });
+  if (verb == all_verbs().end()) return unknown_verb(tokens.front());
+  StepParser parser(text, std::span(tokens).subspan(1), (*verb)->usage);
+  FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
+  if (!parser.at_end()) return parser.expected("the end of the step");
+  if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
+  links_.push_back({std::move(step), std::move(parser.read_fields)});
+  return core::ok();
+}
+
+core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
+  arena_.clear();
+  work_.resize(inputs.size());
+  for (std::size_t i = 0; i < inputs.size(); ++i) {
+    work_[i].failure.reset();
+    work_[i].documents.clear();
+    work_[i].documents.emplace_back(inputs[i], environment_.action, arena_);
+  }
+  for (std::size_t step = 0; step < links_.size(); ++step) run_step(step, sink);
+
+  core::Result<void> result = core::ok();
+  std::size_t finished = 0;
+  for (auto& work : work_) {
+    if (const auto written = write_outputs(work.documents); !written) fail(work, links_.size() - 1, written.error());
+    if (work.failure && work.failure->kind != core::ErrorKind::invalid_argument) result = std::move(*work.failure);
+    else if (work.failure) sink.reject(inputs[finished++], std::move(*work.failure));
+    else if (!sink.finish(inputs[finished++], outputs_) || arena_.used() > kMaxWorkingBytes) break;
+  }
+  if (max_inputs_ == 1) return result;
+  work_.clear();
+  for (const auto& link : links_) link.step->end_run(finished == inputs.size());
+  return result;
+}
+
+void Chain::run_step(std::size_t step, const Sink& sink) {
+  if (auto& current = *links_[step].step; current.prefetches())
+    for (auto& work : work_)
+      for (std::size_t i = 0; i < work.documents.size(); ++i)
+        if (!work.documents[i].is_tombstone()) current.prefetch(work.documents[i], {.sink = sink, .step = step, .index = i});
+  const auto byte_limit = arena_.used() + kMaxRunBytes;
+  for (std::size_t i = 0, documents = 0; i < work_.size(); ++i) {
+    auto& work = work_[i];
+    if (work.documents.empty()) continue;
+    if (const auto applied = apply(work, {.sink = sink, .step = step}); !applied) fail(work, step, applied.error());
+    else if (observer_.applied) observer_.applied(step, work.documents);
+    documents += work.documents.size();
+    const bool waits = work.failure && work.failure->kind != core::ErrorKind::invalid_argument;
+    if (waits || documents > kMaxOutputs || arena_.used() > byte_limit) work_.resize(i + 1);
+  }
+}
+
+core::Result<void> Chain::apply(Work& work, Context context) {
+  auto& step = *links_[context.step].step;
+  next_.clear();
+  for (; context.index < work.documents.size(); ++context.index) {
+    auto& document = work.documents[context.index];
+    if (document.is_tombstone() && !step.takes_tombstones()) {
+      next_.push_back(document);
+    } else if (auto applied = step.apply(document, next_, context); !applied) {
+      if (work.documents.size() > 1 && applied.error().kind == core::ErrorKind::invalid_argument)
+        applied.error().message += " (in part " + std::to_string(context.index + 1) + " of " + std::to_string(work.documents.size()) + ")";
+      return applied;
+    }
+    if (next_.size() > kMaxOutputs) return core::invalid_argument("one message may have at most " + std::to_string(kMaxOutputs) + " outputs");
+    if (arena_.used() > kMaxWorkingBytes) return core::invalid_argument("the message needs more than 1 GiB of memory");
+  }
+  work.documents.swap(next_);
+  return core::ok();
+}
+
+void Chain::fail(Work& work, std::size_t step, core::Error error) {
+  StepError located{.step = step + 1, .message = std::move(error.message)};
+  if (located.message.starts_with(Argument::kColumnPrefix)) {
+    located.column = std::strtoul(located.message.c_str() + Argument::kColumnPrefix.size(), nullptr, 10);
+    if (located.column > 0) located.message.erase(0, located.message.find(": ") + 2);
+  }
+  if (observer_.failed) observer_.failed(located);
+  error.message = located.text();
+  work.failure = std::move(error);
+  work.documents.clear();
+}
+
+core::Result<void> Chain::write_outputs(Documents& documents) {
+  outputs_.clear();
+  std::size_t bytes = 0;
+  for (auto& document : documents) {
+    FLEXI_TRY(check_computed_cells(document));
+    FLEXI_TRY(auto record, document.result(buffer_));
+    bytes += record.value_bytes().size() + record.key_bytes().size() + record.headers.encoded.size() + document.entry().origin.encoded.size();
+    if (bytes > expressions::kMaxValueBytes)
+      return core::invalid_argument("the outputs of one message may have at most 64 MiB (remove large fields before split)");
+    if (record.value && &document != &documents.back()) record.value = arena_.keep(*record.value);
+    outputs_.push_back({.record = record, .is_csv_row = document.has_cells()});
+  }
+  return core::ok();
+}
+
+void Chain::report_warnings() {
+  for (std::size_t i = 0; environment_.warn && i < links_.size(); ++i) {
+    std::set<std::string> warnings;
+    for (const auto& field : links_[i].read_fields)
+      if (const auto warning = field.take_warning(); !warning.empty() && warnings.insert(warning).second)
+        environment_.warn(StepError{.step = i + 1, .message = warning}.text());
+  }
+}
+
+}  // namespace flexi::steps

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "steps/step.hpp"
+
+namespace flexi::steps {
+
+/// Where steps have failed. Numbers start at 1, and 0 is unknown.
+struct StepError {
+  std::size_t step = 0, column = 0;
+  std::string message{};
+  /// "step 2, column 7: …"
+  std::string text() const;
+};
+
+/// Runs steps one after the other.
+class Chain final : public core::Steps {
+ public:
+  template <class T>
+  using Checked = BOOST_OUTCOME_V2_NAMESPACE::basic_result<T, StepError, BOOST_OUTCOME_V2_NAMESPACE::policy::terminate>;
+
+  /// For previews.
+  struct Observer {
+    std::function<void(std::size_t step, const Documents& outputs)> applied{};
+    std::function<void(const StepError&)> failed{};
+  };
+
+  /// Also opens the steps, if the environment can read files.
+  static Checked<std::unique_ptr<Chain>> compile(std::span<const std::string> texts, Environment environment);
+
+  void observe(Observer observer) { observer_ = std::move(observer); }
+  std::size_t max_inputs() const override { return max_inputs_; }
+  core::Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override;
+  void report_warnings() override;
+
+ private:
+  struct Link {
+    std::unique_ptr<Step> step;
+    std::vector<Path> read_fields;
+  };
+  /// One input on its way.
+  struct Work {
+    Documents documents{};
+    std::optional<core::Error> failure{};
+  };
+
+  Parsed<void> add(const std::string& text);
+  /// Drops the inputs after one that must wait, or that exhausts the memory for a run.
+  void run_step(std::size_t step, const Sink& sink);
+  core::Result<void> apply(Work& work, Context context);
+  void fail(Work& work, std::size_t step, core::Error error);
+  core::Result<void> write_outputs(Documents& documents);
+
+  Environment environment_;
+  std::vector<Link> links_;
+  std::size_t max_inputs_ = 1;
+  Observer observer_;
+
+  // Of the current run.
+  expressions::Arena arena_{64 << 10};
+  std::vector<Work> work_;
+  Documents next_;
+  std::vector<Output> outputs_;
+  std::string buffer_;
+};
+
+}  // namespace flexi::steps

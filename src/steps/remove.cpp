@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "steps/step.hpp"
+
+namespace flexi::steps {
+
+namespace {
+
+class Remove final : public EditStep {
+ public:
+  Parsed<void> parse(StepParser& parser, const Environment&) {
+    do {
+      if (parser.peek().path.segments.empty()) return parser.expected("a field such as $.name");
+      FLEXI_TRY(auto field, parser.path());
+      fields_.push_back(std::move(field));
+    } while (parser.accept(","));
+    parser.read_fields = fields_;
+    return core::ok();
+  }
+
+ private:
+  core::Result<void> edit(Document& document) override {
+    for (const auto& field : fields_) {
+      FLEXI_TRY(document.field(field));
+      document.set_root(field.erase(document.root().value(), document.arena()));
+    }
+    return core::ok();
+  }
+
+  std::vector<Path> fields_;
+};
+
+}  // namespace
+
+extern const Verb kRemove{"remove", "remove $.name, …", make_step<Remove>};
+
+}  // namespace flexi::steps

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "steps/step_parser.hpp"
+
+namespace flexi::steps {
+
+core::Error Argument::error(const std::string& message) const {
+  return core::invalid_argument(std::string(kColumnPrefix) + std::to_string(column_) + ": " + message);
+}
+
+core::Result<expressions::Value> Argument::evaluate(expressions::Document& document) const {
+  auto value = expression_->evaluate(document);
+  if (!value) value = error(value.error().message);
+  return value;
+}
+
+core::Result<std::string_view> Argument::text(expressions::Document& document) const {
+  FLEXI_TRY(const auto value, evaluate(document));
+  if (!value.is_null()) return text_of(value, document.arena());
+  for (const auto& path : expression_->fields())
+    if (const auto field = document.field(path); field && field.value().is_null())
+      return error(path.text + " is missing or null (give it a default with coalesce())");
+  return error("the value is null (give it a default with coalesce())");
+}
+
+bool Argument::is_missing(const expressions::Value& value, expressions::Document& document) const {
+  return value.is_null() && as_field() && !as_field()->find(document.root().value());
+}
+
+SyntaxError StepParser::expected(std::string_view what) const {
+  return {peek().offset, "expected " + std::string(what) + " (write " + std::string(usage_) + ")"};
+}
+
+bool StepParser::accept(std::string_view word) { return peek().is(word) && take().is(word); }
+
+Parsed<void> StepParser::expect(std::string_view word) {
+  if (!accept(word)) return expected("`" + std::string(word) + "`");
+  return core::ok();
+}
+
+Parsed<std::string> StepParser::name(std::string_view what) {
+  if (peek().kind == Token::Kind::string || peek().kind == Token::Kind::quoted_name) return take().value;
+  if (peek().kind != Token::Kind::word) return expected(what);
+  const auto begin = peek().offset;
+  auto end = take().end();
+  while (peek().offset == end && (peek().is("-") || peek().kind == Token::Kind::word || peek().kind == Token::Kind::number)) end = take().end();
+  return std::string(text_.substr(begin, end - begin));
+}
+
+Parsed<Path> StepParser::path() {
+  if (peek().kind != Token::Kind::field) return expected("a field such as $.name");
+  return take().path;
+}
+
+Parsed<std::optional<Path>> StepParser::target() {
+  if (!accept("as")) return std::nullopt;
+  if (peek().kind == Token::Kind::field) return std::optional(take().path);
+  FLEXI_TRY(const auto word, name("a name or a field"));
+  return std::optional(Path{.text = "$." + word, .segments = {Path::Segment::named(word)}});
+}
+
+Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use use) {
+  const auto begin = peek().offset;
+  auto end = begin;
+  for (int depth = 0; !at_end() && (depth > 0 || !peek().is_any({",", "as", "optional", until})); end = take().end())
+    depth += peek().is_any({"(", "case"}) - peek().is_any({")", "end"});
+  if (end == begin) return expected("an expression");
+  auto expression = expressions::Expression::compile(text_.substr(begin, end - begin), use);
+  if (!expression) return SyntaxError{begin + expression.error().offset, expression.error().message};
+  std::ranges::copy(expression.value()->fields(), std::back_inserter(read_fields));
+  return Argument(std::move(expression).value(), expressions::column_at(text_, begin));
+}
+
+Parsed<Argument> StepParser::source() { return accept("from") || peek().kind == Token::Kind::field ? argument() : Argument(); }
+
+}  // namespace flexi::steps

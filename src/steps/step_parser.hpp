@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "expressions/expression.hpp"
+
+namespace flexi::steps {
+
+using expressions::Parsed;
+using expressions::Path;
+using expressions::SyntaxError;
+using expressions::Token;
+
+/// An expression at its place in a step. Its errors begin with its column.
+class Argument {
+ public:
+  static constexpr std::string_view kColumnPrefix = "column ";
+
+  Argument() = default;
+  Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column) : expression_(std::move(expression)), column_(column) {}
+
+  explicit operator bool() const { return expression_ != nullptr; }
+  const Path* as_field() const { return expression_->as_field(); }
+  core::Result<expressions::Value> evaluate(expressions::Document& document) const;
+  /// @return invalid_argument if the value is null
+  core::Result<std::string_view> text(expressions::Document& document) const;
+  /// Whether it is only a field reference, and yielded this value because the record lacks that field.
+  bool is_missing(const expressions::Value& value, expressions::Document& document) const;
+  core::Error error(const std::string& message) const;
+
+ private:
+  std::shared_ptr<const expressions::Expression> expression_;
+  std::size_t column_ = 0;
+};
+
+/// Reads the words of one step, after its verb.
+class StepParser {
+ public:
+  StepParser(std::string_view text, std::span<const Token> tokens, std::string_view usage) : text_(text), tokens_(tokens), usage_(usage) {}
+
+  const Token& peek() const { return tokens_.front(); }
+  bool at_end() const { return peek().kind == Token::Kind::end; }
+  bool accept(std::string_view word);
+  Parsed<void> expect(std::string_view word);
+  /// A word, which may have hyphens, or anything in quotes. @param what for the error
+  Parsed<std::string> name(std::string_view what);
+  Parsed<Path> path();
+  /// `as $.name`, if that follows.
+  Parsed<std::optional<Path>> target();
+  /// Reads up to a comma, `as`, `optional` or `until` that is outside parentheses.
+  Parsed<Argument> argument(std::string_view until = "as", expressions::Use use = expressions::Use::value);
+  /// `from EXPRESSION`, if that follows. The word itself may be left out before a field.
+  Parsed<Argument> source();
+  SyntaxError expected(std::string_view what) const;
+
+  std::vector<Path> read_fields{};  ///< those that records are expected to have
+
+ private:
+  const Token& take() { return std::exchange(tokens_, tokens_.subspan(1)).front(); }
+
+  const std::string_view text_;
+  std::span<const Token> tokens_;
+  const std::string_view usage_;
+};
+
+}  // namespace flexi::steps
