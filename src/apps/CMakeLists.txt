@@ -37,6 +37,7 @@ target_sources(flexi_apps PRIVATE cli/progress.cpp cli/transfer_commands.cpp
   transfer/export_lines.cpp transfer/export_reader.cpp transfer/export_writer.cpp transfer/line_reader.cpp transfer/places.cpp transfer/transfer.cpp transfer/twins.cpp)
 target_link_libraries(flexi_apps PRIVATE OpenSSL::Crypto)
 target_sources(flexi_apps PRIVATE cli/add_access.cpp cli/add_keys.cpp config/access_settings.cpp)
+target_sources(flexi_apps PRIVATE flows/address_template.cpp)
 
 add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps flexi_allocator)

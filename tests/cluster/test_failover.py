@@ -11,7 +11,7 @@ import pytest
 
 from cluster_support import Feeder, cluster, clustering, database_url, own_cluster  # noqa: F401, isort: skip
 from failover_story import Story
-from flow_support import action, expect_lines, lines, make_webhook, numbered  # noqa: F401
+from flow_support import action, append, expect_lines, lines, make_webhook, numbered  # noqa: F401
 from redis_system import Redis
 from running import running, system  # noqa: F401
 from system import Message
@@ -234,3 +234,19 @@ def test_a_write_that_was_held_up_is_fenced(cluster, make_gate, tmp_path, kind):
         assert read()[-1] == 2
     finally:
         redis.end()
+
+
+@pytest.mark.long
+def test_templated_targets_outlive_a_killed_owner(system, cluster, tmp_path):
+    if not (system.is_destination and system.has_templates and system.stores_once and system.in_order):
+        pytest.skip("it has no templates, or promises less")
+    source = tmp_path / "in"
+    source.touch()
+    url = system.create_targets(system.name, "{{ $.n % 2 }}", ["0", "1"])
+    nodes = cluster.start(action(sources=[f"file:{source}?follow=yes"], to=[{"name": "out", "url": url}]), count=2)
+    with Feeder(lambda first, end: append(source, numbered(first, end)), step=10) as fed:
+        eventually(lambda: system.read_target(system.name, "1"), "messages arrive")
+        cluster.replace(cluster.owner("orders@out"))
+    nodes[0].expect_ledger(stored=fed.count, in_flight=0)
+    for value in (0, 1):
+        assert [message.body.decode() for message in system.read_target(system.name, value)] == numbered(0, fed.count)[value::2]

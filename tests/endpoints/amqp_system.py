@@ -49,6 +49,13 @@ class Amqp(System):
             channel.exchange_declare(name, "topic", durable=True)
             channel.queue_bind(name, name, "#")
 
+    def create_targets(self, name, template, values):
+        self.create(name)
+        return f"{self.destination(name)}&key=to.{template}"
+
+    def read_target(self, name, value):
+        return [message for message in self.read(name) if message.key.decode() == f"to.{value}"]
+
     def recreate(self, name):
         connection, channel = self.channel()
         with connection:

@@ -57,9 +57,9 @@ class Copy:
         return self.log.read_text()
 
 
-def copying(folder, source, *destinations, settings=None, binary=BINARY):
+def copying(folder, source, *destinations, settings=None, binary=BINARY, steps=()):
     """Runs it until the block ends, however that ends."""
-    return contextlib.closing(Copy(folder, source, *destinations, settings=settings, binary=binary))
+    return contextlib.closing(Copy(folder, source, *destinations, *(f"--step={step}" for step in steps), settings=settings, binary=binary))
 
 
 def append_lines(file, bodies):

@@ -11,6 +11,7 @@ from waiting import eventually
 
 class Mongodb(System):
     scheme = "mongodb"
+    has_templates = False
     server = None
 
     @staticmethod

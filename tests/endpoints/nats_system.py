@@ -88,6 +88,20 @@ class Nats(System):
     def create(self, name: str) -> None:
         self.ask(lambda _, jetstream: jetstream.add_stream(name=name, subjects=[name]))
 
+    def create_targets(self, name: str, template: str, values: list[str]) -> str:
+        """The duplicate window is too short to hide a fault in recovery."""
+        self.ask(lambda _, jetstream: jetstream.add_stream(name=name, subjects=[f"{name}.{value}" for value in values], duplicate_window=0.1))
+        return self.destination(f"{name}.{template}")
+
+    def read_target(self, name: str, value: str) -> list[Message]:
+        async def collect(_: Any, jetstream: Any) -> list[Message]:
+            subject = f"{name}.{value}"
+            count = ((await jetstream.stream_info(name, subjects_filter=subject)).state.subjects or {}).get(subject, 0)
+            subscription = await jetstream.subscribe(subject, ordered_consumer=True)
+            return [from_nats(await subscription.next_msg(timeout=10)) for _ in range(count)]
+
+        return self.ask(collect)
+
     def recreate(self, name: str) -> None:
         self.ask(lambda _, jetstream: jetstream.delete_stream(name))
         self.create(name)
@@ -119,6 +133,8 @@ class NatsCore(Nats):
     resumes = False
     stores_once = False
     survives = False
+    create_targets = System.create_targets
+    read_target = System.read_target
 
     def __init__(self, folder: pathlib.Path) -> None:
         super().__init__(folder)

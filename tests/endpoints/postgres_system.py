@@ -10,6 +10,7 @@ from system import System
 
 class Postgres(System):
     scheme = "postgres"
+    has_templates = False
     server = None
 
     @staticmethod

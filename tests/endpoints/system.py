@@ -29,6 +29,7 @@ class System:
     stores_once = True  # as a destination: likewise
     survives = True  # its server may be killed at any time and keeps what it had confirmed
     has_server = True
+    has_templates = True
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder
@@ -68,3 +69,12 @@ class System:
     def read(self, name: str) -> list[Message]:
         """All that it holds, oldest first."""
         raise NotImplementedError
+
+    def create_targets(self, name: str, template: str, values: list[str]) -> str:
+        """Creates a target for each value, and returns the address with the template."""
+        for value in values:
+            self.create(f"{name}.{value}")
+        return self.destination(f"{name}.{template}")
+
+    def read_target(self, name: str, value: str) -> list[Message]:
+        return self.read(f"{name}.{value}")

@@ -4,6 +4,8 @@
 Test ids name the system and the mode (see modes.py), so `-k "redis and copy"` selects one combination."""
 
 import concurrent.futures
+import functools
+import json
 import os
 import shutil
 import subprocess
@@ -268,6 +270,23 @@ def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_
     kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages), run)
     wait_for_subscriber(system, messages)
     check_delivered(system, bodies(system.read(system.name)), messages)
+
+
+@in_modes("copy", in_soak=("embedded",))
+def test_split_and_routed(system, run, tmp_path):
+    """The outputs of one input share a position, and span several deliveries. The process is killed between a delivery and its commit."""
+    if not system.is_destination:
+        pytest.skip("it is no destination")
+    values = ["0", "1", "2"] if system.has_templates else [None]
+    url = system.create_targets(system.name, "{{ coalesce($.n % 3, '?&/#@:, }}') }}", values) if system.has_templates else destination_of(system)
+    inputs = [json.dumps({"all": list(range(first, first + 400))}).encode() for first in (0, 400, 800)]
+    kill_behind_a_delivery(tmp_path, url, inputs, functools.partial(run, steps=["split $.all as $.n", "select $.n"]))
+    for index, value in enumerate(values):
+        read = functools.partial(system.read_target, system.name, value) if value else functools.partial(system.read, system.name)
+        wanted = numbered(1200)[index :: len(values)]
+        if not system.stores_once:
+            eventually(lambda read=read, wanted=wanted: len(set(read())) >= len(wanted), "the subscriber has all messages")
+        check_delivered(system, bodies(read()), wanted)
 
 
 @every_mode_in_soak

@@ -128,3 +128,16 @@ def test_a_sentinel_is_refused_by_name(server, tmp_path):
 
 def test_stops_while_the_server_is_frozen(server, tmp_path):
     stop_while_frozen(server, server.process, tmp_path)
+
+
+def test_many_outputs_of_one_input_are_recognised(server, tmp_path):
+    """They share a position, and fill several scripts."""
+    for first in (0, 20_000):
+        append_lines(tmp_path / "in.jsonl", [b'{"all":%a}' % list(range(first, first + 20_000))])
+        with copying(tmp_path, "in.jsonl", server.destination("siblings"), steps=["split $.all as $.n", "select $.n"]) as copy:
+            copy.finish()
+        shutil.rmtree(tmp_path / "data")
+        assert server.client.xlen("siblings") == first + 20_000
+        if first == 0:  # one pass has written them, without searching its own list
+            [key] = server.client.keys("flexiconnect:{siblings}*@ids:*")
+            assert server.client.getrange(key, 0, 7) != b"multiple"

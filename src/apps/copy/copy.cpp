@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/copy/copy.hpp"
 
+#include <algorithm>
 #include <fstream>
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/copy_run.hpp"
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/open_file.hpp"
@@ -19,7 +21,7 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
   const auto kept = "; state is kept in " + state.folder();
   if (request.peek) observer.notice("peeking: no position is changed");
   else if (state.is_temporary()) return;
-  else if (request.restart && addresses.journalled_outputs().size() < addresses.action.to.size())
+  else if (request.restart && std::ranges::any_of(addresses.action.to, [](auto& entry) { return !file_path_of(sample_address(entry.url)); }))
     observer.notice("starting from the beginning; destinations that recognise a message's id still skip it" + kept);
   else if (state.is_fresh() && addresses.has_reader_group && !request.restart)
     observer.notice("starting; if the server already has this copy's consumer group, at that group's position" + kept);

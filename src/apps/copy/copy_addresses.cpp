@@ -5,12 +5,14 @@
 #include <filesystem>
 
 #include "apps/copy/copy_folder.hpp"
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/byte_input.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
 #include "formats/csv_layout.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -53,7 +55,7 @@ std::size_t find_option(std::string_view text) {
 }
 
 /// "orders.csv?delimiter=;" → "file:orders.csv?format=auto&delimiter=;"
-std::string address_of(const std::string& text) {
+std::string plain_address_of(const std::string& text) {
   if (!is_plain_path(text)) return text;
   const auto question = path_exists(text) ? text.npos : find_option(text);
   auto path = text.substr(0, question);
@@ -64,6 +66,16 @@ std::string address_of(const std::string& text) {
   std::string address = "file:";
   for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
   return address + "?" + query;
+}
+
+std::string address_of(const std::string& text) {
+  if (text.find("{{") != text.npos && path_exists(text)) {  // the braces are part of its name
+    auto address = plain_address_of(text);
+    for (auto at = address.find("{{"); at != address.npos; at = address.find("{{")) address.replace(at, 2, "%7B%7B");
+    return address;
+  }
+  const runtime::MaskedTemplate masked(text);
+  return masked.unmask(plain_address_of(masked.text));
 }
 
 /// Judged by the source's first file.
@@ -111,8 +123,10 @@ Result<void> refuse_expanded_pattern(const CopyRequest& request) {
 Result<void> check_files(const CopyRequest& request, const CopyAddresses& addresses) {
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
-    if (!path) continue;
-    if (!request.rejects.empty() && connectors::file::real_path(*path) == connectors::file::real_path(request.rejects))
+    FLEXI_TRY(const auto templated, AddressTemplate::of(entry.url));
+    if (!path && !file_path_of(sample_address(entry.url))) continue;
+    if (!request.rejects.empty() && (path ? connectors::file::real_path(*path) == connectors::file::real_path(request.rejects)
+                                          : templated->is_read_by("file:" + percent_encoded(request.rejects))))
       return core::invalid_argument("--rejects names a destination, which it would overwrite");
     FLEXI_TRY(const auto destination, check_destination(entry.url));
     if (const auto writable = destination->probe(); !writable && !addresses.follows) return writable.error();

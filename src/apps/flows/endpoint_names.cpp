@@ -10,6 +10,7 @@
 #include <set>
 
 #include "apps/flows/endpoints.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/murmur.hpp"
@@ -76,8 +77,9 @@ std::string canonical_path(const Endpoint& endpoint, std::string_view kind) {
   if (kind == "amqp" && endpoint.path == "/") return {};  // the default virtual host
   if (kind != "file" || endpoint.path == "-") return endpoint.path;
   std::error_code failed;
-  const auto path = std::filesystem::absolute(runtime::expand_home(endpoint.path), failed);
-  return failed ? endpoint.path : path.lexically_normal().string();
+  const runtime::MaskedTemplate masked(endpoint.path);
+  const auto path = std::filesystem::absolute(runtime::expand_home(masked.text), failed);
+  return failed ? endpoint.path : masked.unmask(path.lexically_normal().string());
 }
 
 std::string selecting_options(const Endpoint& endpoint, std::string_view kind) {
@@ -103,11 +105,13 @@ std::string query_digest(const Endpoint& endpoint) {
 std::string make_label(std::string_view action, std::string_view display) {
   constexpr std::size_t kMaxBytes = 180;
   auto label = std::string(action) + "@";
-  for (char c : display) {
+  const runtime::MaskedTemplate masked(display);
+  for (char c : masked.text) {
     if (c == '*') label += "%2A";
     else if (c == '#') label += "%23";
     else label += c;
   }
+  label = masked.unmask(std::move(label));
   if (label.size() <= kMaxBytes) return label;
   return label.substr(0, kMaxBytes - 20) + "~" + std::to_string(runtime::name_hash(label) % 1'000'000'000);
 }
@@ -151,6 +155,11 @@ std::vector<EndpointIdentity> identities_of(std::string_view action, const std::
 }
 
 std::string canonical_address(const std::string& url) { return identity_of_url(url).address; }
+
+bool is_same_server(const Endpoint& one, const Endpoint& other) {
+  const auto kind = endpoint_kind(one);
+  return kind == endpoint_kind(other) && canonical_hosts(one) == canonical_hosts(other) && selecting_options(one, kind) == selecting_options(other, kind);
+}
 
 std::string delivery_name(std::string_view action, const std::string& url) { return make_label(action, identity_of_url(url).plain_display); }
 

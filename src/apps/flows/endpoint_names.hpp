@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/endpoint_identity.hpp"
+#include "drivers/endpoint/endpoint.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::apps {
@@ -21,6 +22,9 @@ std::vector<core::EndpointIdentity> identities_of(std::string_view action, const
 
 /// EndpointIdentity::address of a URL. Any other text, such as a name, is returned unchanged.
 std::string canonical_address(const std::string& url);
+
+/// Whether their canonical addresses differ at most in the path.
+bool is_same_server(const drivers::Endpoint& one, const drivers::Endpoint& other);
 
 /// EndpointIdentity::plain_label of a URL: "orders@kafka://one:9092/orders".
 std::string delivery_name(std::string_view action, const std::string& url);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "connectors/file/file_names.hpp"
@@ -21,7 +22,7 @@ namespace {
 /// "two:9092/orders" parses as an address, but has none of our schemes.
 bool starts_address(const std::string& text) {
   const auto endpoint = Endpoint::parse(text);
-  return text.find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") || (endpoint && connector_of(endpoint.value()));
+  return sample_address(text).find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") || (endpoint && connector_of(endpoint.value()));
 }
 
 /// The source that reads the destination's file under another name, or through a folder or pattern.
@@ -49,12 +50,25 @@ core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoin
   return core::ok();
 }
 
+core::Result<void> check_template(const std::string& url, const std::vector<NamedAddress>& sources, Buffer buffer) {
+  FLEXI_TRY(const auto address, AddressTemplate::of(url));
+  if (!address) return core::ok();
+  if (buffer == Buffer::rabbitmq) return core::invalid_argument("a template requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
+  FLEXI_TRY(address->compile());
+  for (const auto& source : sources)
+    if (address->is_read_by(source.url))
+      return core::invalid_argument("its output could be read again by the source " + Endpoint::parse(source.url).value().name +
+                                    ": give the template a folder or prefix that the source does not read");
+  return core::ok();
+}
+
 core::Result<void> check_entry(const NamedAddress& entry, const services::broker::CustomActionOptions& action, Buffer buffer) {
   FLEXI_TRY(check_destination(entry.url));
   FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
   const auto checked = [&]() -> core::Result<void> {
     FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
     FLEXI_TRY(check_keys(entry, endpoint, buffer));
+    FLEXI_TRY(check_template(entry.url, action.from, buffer));
     if (options.when != action.when || options.shape != action.shape) {
       FLEXI_TRY(pipeline::Shape::make(options.when, options.shape));
     }

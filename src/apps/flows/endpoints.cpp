@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/log_destination.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/flows/service_address.hpp"
@@ -21,6 +22,7 @@
 #include "connectors/syslog/syslog.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -104,18 +106,21 @@ const Connector* connector_of(const Endpoint& endpoint) {
 
 std::optional<std::string> file_path_of(const std::string& url) {
   const auto endpoint = Endpoint::parse(url);
-  if (!endpoint || endpoint.value().scheme != "file") return std::nullopt;
+  if (!endpoint || endpoint.value().scheme != "file" || runtime::has_template(url)) return std::nullopt;
   auto path = runtime::expand_home(endpoint.value().path);
   return connectors::file::is_stream(path) ? std::nullopt : std::optional(std::move(path));
 }
 
 Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url, OwnServices* services) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  FLEXI_TRY(const auto templated, AddressTemplate::of(url));
+  if (templated) endpoint = templated->sample;
   if (connector_of(endpoint) == &kLogConnector) return make_log_destination(endpoint, services);
   if (auto* connector = connector_of(endpoint); connector && connector->destination) {
     if (connector->placement == Connector::Placement::host) {
       FLEXI_TRY(extract_placement(endpoint));
     }
+    if (templated && templated->support->destination) return templated->support->destination(endpoint, templated->pattern);
     return connector->destination(endpoint);
   }
   if (core::scheme_of(endpoint.scheme + "://")) {
@@ -134,6 +139,7 @@ bool is_own_service(const std::string& url) {
 
 Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  FLEXI_TRY(refuse_template(url));
   endpoint.reader = std::move(reader);
   endpoint.peek = peek;
   auto id_field = extract_option(endpoint, "id");

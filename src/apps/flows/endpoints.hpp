@@ -25,7 +25,7 @@ std::span<const connectors::Connector* const> all_connectors();
 /// Null for webhooks, services and unknown schemes.
 const connectors::Connector* connector_of(const drivers::Endpoint& endpoint);
 
-/// The path of a `file:` address. None for other addresses, standard input and output, pipes and devices.
+/// The path of a `file:` address. None for other addresses, templates, standard input and output, pipes and devices.
 std::optional<std::string> file_path_of(const std::string& url);
 
 /// The connector's placement, unless the options `shared` or `readers` change it. @return invalid_argument

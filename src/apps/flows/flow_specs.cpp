@@ -3,10 +3,12 @@
 
 #include <algorithm>
 
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 
 namespace flexi::apps {
@@ -151,6 +153,11 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);
   spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
+  if (runtime::has_template(entry.url)) {
+    FLEXI_TRY(const auto address, AddressTemplate::of(entry.url));
+    FLEXI_TRY(spec.target, address->compile());
+    spec.sending.pauses_when_gone = false;  // 410 concerns one path
+  }
   return spec;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/service_address.hpp"
 
+#include "apps/flows/address_template.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "runtime/config/address_secrets.hpp"
 #include "runtime/config/references.hpp"
@@ -23,7 +24,7 @@ core::Result<ServiceAddress> ServiceAddress::of(const std::string& written) {
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(written));
   ServiceAddress address;
   auto& secrets = address.secrets.values;
-  FLEXI_TRY(address.url, runtime::expand_address(written, &secrets));
+  FLEXI_TRY(address.url, runtime::expand_address(sample_address(written), &secrets));
   runtime::mask_secrets(address.url, &secrets);
   if (!endpoint.scheme.starts_with("http") || (endpoint.user.empty() && endpoint.password.empty())) return address;
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/flows/address_template.hpp"
 #include "apps/flows/oauth_token.hpp"
 #include "apps/flows/service_address.hpp"
 #include "runtime/config/references.hpp"
@@ -56,7 +57,7 @@ Result<void> resolve_oauth(ResolvedWebhook& resolved) {
 }
 
 Result<ResolvedWebhook> resolve_webhook(const std::string& url, const DestinationOptions& options) {
-  if (options.public_only && runtime::has_references(url))
+  if (options.public_only && runtime::has_references(sample_address(url)))
     return core::invalid_argument("with public_only, an address must not have a ${…} reference: whoever sets it could read this machine's secrets");
   FLEXI_TRY(auto address, ServiceAddress::of(url));
   ResolvedWebhook resolved{std::move(address), {runtime::expand_home(options.secret_file), options.public_only, options.method}, options.oauth};
@@ -68,13 +69,14 @@ Result<ResolvedWebhook> resolve_webhook(const std::string& url, const Destinatio
 
 class WebhookClient final : public core::Client {
  public:
-  WebhookClient(std::unique_ptr<core::Client> http, std::shared_ptr<OAuthToken> token, SecretValues secrets)
-      : http_(std::move(http)), token_(std::move(token)), secrets_(std::move(secrets)) {}
+  WebhookClient(std::unique_ptr<core::Client> http, std::shared_ptr<OAuthToken> token, ServiceAddress address)
+      : http_(std::move(http)), token_(std::move(token)), url_(std::move(address.url)), secrets_(std::move(address.secrets)) {}
 
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     if (token_)
       if (auto fresh = co_await token_->refresh(context); !fresh) co_return without_secrets(fresh.error(), {});
     const auto used = token_ ? token_->value() : "";
+    if (!request.target.empty()) request.target = webhook_request_target(url_, request.target);
     auto result = co_await http_->handle(std::move(request), std::move(context));
     if (result) co_return result;
     if (token_ && (result.error().status == 401 || result.error().status == 403)) token_->discard(used);
@@ -94,6 +96,7 @@ class WebhookClient final : public core::Client {
 
   const std::unique_ptr<core::Client> http_;
   const std::shared_ptr<OAuthToken> token_;
+  const std::string url_;
   const SecretValues secrets_;
 };
 
@@ -112,10 +115,10 @@ Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url
     token = std::make_shared<OAuthToken>(std::move(server), oauth);
     resolved.options.access_token = [token] { return token->value(); };
   }
-  const auto name = runtime::name_of_address(url);
+  const auto name = runtime::name_of_address(sample_address(url));
   const bool hides_host = runtime::has_references(name.substr(0, runtime::find_outside_references(name, "/", name.find("://") + 3)));
   FLEXI_TRY(auto http, connect(resolved.address.url, resolved.options, !hides_host && !name.starts_with("${")));
-  return std::unique_ptr<core::Client>(std::make_unique<WebhookClient>(std::move(http), std::move(token), std::move(resolved.address.secrets)));
+  return std::unique_ptr<core::Client>(std::make_unique<WebhookClient>(std::move(http), std::move(token), std::move(resolved.address)));
 }
 
 std::string connection_key(const runtime::NamedAddress& entry, const DestinationOptions& options) {

@@ -6,6 +6,7 @@
 #include <array>
 #include <filesystem>
 
+#include "apps/flows/address_template.hpp"
 #include "runtime/config/references.hpp"
 #include "services/alerts/alert_form.hpp"
 
@@ -96,6 +97,8 @@ runtime::Problems check_alerts(const alerts::AlertOptions& options) {
       if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
     } else if (is_own_service(url)) {
       problems.push_back({"to", "log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
+    } else if (auto plain = refuse_template(url); !plain) {
+      problems.push_back({"to", plain.error().message});
     } else if (auto checked = check_destination(url); !checked) {
       problems.push_back({"to", checked.error().message});
     }
