@@ -1572,6 +1572,49 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /flows/try:
+    post:
+      tags: [administration]
+      operationId: tryFlow
+      summary: Show what an action's steps and destinations make of a message
+      description: Nothing is delivered, and no service is called. Without `payload` and `id`, it only checks the steps.
+      security: [{}, {adminToken: []}, {loginToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [action]
+              properties:
+                action: {type: string}
+                steps: {type: array, items: {type: string}, description: Instead of the configured ones}
+                payload: {type: string}
+                key: {type: string}
+                id: {type: string, description: "A retained message, instead of `payload`"}
+                answer: {type: string, description: "The JSON that every `call` is answered with"}
+              additionalProperties: false
+            example: {action: orders, steps: ["select $.id"], payload: '{"id":17}'}
+      responses:
+        "200":
+          description: The preview, also if a step is wrong
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, message, data]
+                properties:
+                  error: {$ref: "#/components/schemas/AlwaysFalse"}
+                  message: {type: string}
+                  data: {$ref: "#/components/schemas/FlowPreview"}
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/InvalidArgument"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/PermissionDenied"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /flows/replay:
     post:
       tags: [administration]
@@ -2365,6 +2408,7 @@ components:
         action: {type: string}
         where: {type: string, description: "logger, mail, queue, listener (being handled), spool, …"}
         reason: {type: string, description: Why it is not stored}
+        input: {type: string, description: "The id of the message that steps or `action:` made it from"}
         attempts: {type: integer, minimum: 0, description: Failed attempts}
         accepted_at: {type: string, format: date-time}
         at: {type: string, format: date-time, description: "When it entered this state or, if queued, when its next attempt is due"}
@@ -2382,6 +2426,7 @@ components:
               destination: {type: string, description: Its address without credentials and options}
               state: {type: string, enum: [stored, filtered, queued, spooled, dead_lettered, expired, discarded, unknown]}
               reason: {type: string, description: Why the last attempt failed}
+              outputs: {type: array, items: {type: string}, description: "The ids of the first 1,000 retained messages that steps or `action:` made of it"}
               attempts: {type: integer, minimum: 0, description: Failed attempts}
               at: {type: string, format: date-time}
             additionalProperties: false
@@ -2773,6 +2818,65 @@ components:
       additionalProperties: false
     MessageState:
       enum: [waiting, delayed, delivered, filtered, dead, discarded, expired, requeued]
+    StepError:
+      type: object
+      required: [step, column, message]
+      properties:
+        step: {type: integer, minimum: 0, description: "From 1; 0: the message itself is damaged"}
+        column: {type: integer, minimum: 0, description: "In characters, from 1; 0: unknown"}
+        message: {type: string}
+      additionalProperties: false
+    PreviewRecord:
+      type: object
+      required: [payload]
+      properties:
+        payload: {type: string}
+        payload_base64: {type: string, description: "The exact bytes, if they are not UTF-8"}
+        key: {type: string}
+        type: {type: string}
+        headers:
+          type: array
+          items: {type: object, required: [name, value], properties: {name: {type: string}, value: {type: string}}, additionalProperties: false}
+        state: {type: string, enum: [delivered, filtered, failed], description: At a destination}
+        target: {type: string, description: What the destination's template gives}
+        reason: {type: string}
+      additionalProperties: false
+    FlowPreview:
+      type: object
+      required: [steps, inputs, warnings]
+      properties:
+        steps: {type: array, items: {type: string}}
+        error: {$ref: "#/components/schemas/StepError"}
+        warnings: {type: array, items: {type: string}}
+        inputs:
+          type: array
+          items:
+            type: object
+            required: [input, steps, destinations]
+            properties:
+              input: {$ref: "#/components/schemas/PreviewRecord"}
+              error: {$ref: "#/components/schemas/StepError"}
+              steps:
+                type: array
+                items:
+                  type: object
+                  required: [step, count, records]
+                  properties:
+                    step: {type: string}
+                    count: {type: integer, minimum: 0, description: "Of its outputs; `records` has at most 20"}
+                    records: {type: array, items: {$ref: "#/components/schemas/PreviewRecord"}}
+                  additionalProperties: false
+              destinations:
+                type: array
+                items:
+                  type: object
+                  required: [label, records]
+                  properties:
+                    label: {type: string}
+                    records: {type: array, items: {$ref: "#/components/schemas/PreviewRecord"}}
+                  additionalProperties: false
+            additionalProperties: false
+      additionalProperties: false
     FlowMessage:
       type: object
       description: "`type`, `headers`, `file`, `line` and the timelines are only in `GET /flows/messages/{id}`"
@@ -2781,6 +2885,7 @@ components:
         id: {type: string}
         action: {type: string}
         at: {type: string, format: date-time}
+        input: {type: string, description: "The id of the message that steps or `action:` made it from"}
         origin: {type: string, description: "A source, `hook` or `caller`"}
         bytes: {type: integer, minimum: 0}
         payload: {type: string}
@@ -2809,6 +2914,7 @@ components:
               state: {$ref: "#/components/schemas/MessageState"}
               attempts: {type: integer, minimum: 0}
               reason: {type: string}
+              outputs: {type: array, items: {type: string}, description: "The ids of the first 1,000 retained messages that steps or `action:` made of it"}
               timeline: {type: array, items: {$ref: "#/components/schemas/MessageEvent"}}
             additionalProperties: false
       additionalProperties: false

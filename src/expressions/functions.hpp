@@ -62,7 +62,5 @@ struct Decimal {
   std::string digits{};  ///< without leading or trailing zeros
   static Decimal of(std::string_view number);
 };
-/// The spelling of a name in Entry::origin.
-std::string origin_key(std::string_view name);
 
 }  // namespace flexi::expressions

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/timestamp.hpp"
 #include "expressions/functions.hpp"
+#include "runtime/net/origin_names.hpp"
 
 namespace flexi::expressions {
 
@@ -10,7 +11,7 @@ Value text_or_null(std::optional<std::string_view> text) { return text ? Value::
 Value time_or_null(const Call& call, core::Timestamp time) { return time == core::Timestamp{} ? Value() : call.string(core::to_rfc3339(time)); }
 
 core::Result<void> check_origin_name(std::string_view name) {
-  const auto key = origin_key(name);
+  const auto key = runtime::net::normalized_origin_name(name);
   const bool is_of_hook = (key.starts_with("query.") || key.starts_with("header.")) && !key.ends_with('.');
   if (is_of_hook || key == "file" || key == "line" || key == "host" || key == "sender" || key == "topic") return core::ok();
   return core::invalid_argument("origin() takes 'file', 'line', 'host', 'sender', 'topic', 'query.NAME' or 'header.NAME'");
@@ -18,7 +19,7 @@ core::Result<void> check_origin_name(std::string_view name) {
 
 core::Result<Value> read_origin(const Call& call) {
   const auto& entry = call.document.entry();
-  const auto key = origin_key(call.text(0));
+  const auto key = runtime::net::normalized_origin_name(call.text(0));
   if (key == "line" && entry.location.line > 0) return Value::integer(static_cast<std::int64_t>(entry.location.line), call.arena());
   auto value = text_or_null(entry.origin.find(key));
   if (!value.is_null()) value.cell = Value::Cell::plain;
@@ -55,11 +56,5 @@ constexpr Function kMessage[] = {
 }  // namespace
 
 constinit const FunctionGroup kMessageFunctions{"The message", kMessage};
-
-std::string origin_key(std::string_view name) {
-  constexpr std::string_view kQuery = "query.";
-  const auto key = runtime::in_lower_case(name);
-  return key.starts_with(kQuery) ? std::string(kQuery).append(name.substr(kQuery.size())) : key;
-}
 
 }  // namespace flexi::expressions

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/copy_report.hpp"
@@ -9,7 +7,6 @@
 #include "apps/copy/saved_copies.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
-#include "pipeline/shape.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
@@ -79,6 +76,7 @@ void add_copy(Commands& commands) {
       [&] { return commands.with_settings([&](const Settings& settings) { return copy_messages(settings, options); }); }, kServe);
   command.add_option("source", request.from, "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")->required();
   command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")->required();
+  command.add_option("--step", request.steps, "Process each message, e.g. 'select $.id, $.name'; repeat it for further steps")->allow_extra_args(false);
   command.add_option("--when", request.when, "Deliver only the messages for which this SQL expression is true");
   command.add_option("--shape", request.shape, "Deliver the value of this SQL expression instead of the message");
   command.add_flag("--drain", request.drain, "End once the source has nothing more");
@@ -115,39 +113,10 @@ void add_saved_copies(Commands& commands) {
   for (auto* command : {&copies, &listing, &remove}) commands.add_data_dir(*command);
 }
 
-/// What the action's services would get of a message.
-int try_action(const Settings& settings, const std::string& action, const std::string& file) {
-  const auto refuse = [](const std::string& why) {
-    std::cerr << "flexiconnect: " << why << "\n";
-    return exit_refused;
-  };
-  const auto found = settings.actions.find(action);
-  if (found == settings.actions.end()) return refuse("the settings have no action " + action);
-  std::ostringstream text;
-  if (file == "-") text << std::cin.rdbuf();
-  else if (std::ifstream in(file, std::ios::binary); !(text << in.rdbuf())) return refuse(file + " can't be read, or is empty");
-  core::Request request{.id = core::MessageId::generate(),
-                        .action = action,
-                        .payload = drivers::wire::payload_of({.bytes = std::string(runtime::trimmed(text.str()))})};
-  auto shape = pipeline::Shape::make(found->second.when, found->second.shape);
-  auto payload = shape ? shape.value()->apply(request) : core::Result<std::optional<core::Json>>(shape.error());
-  if (!payload) return refuse(payload.error().message);
-  if (!payload.value()) return refuse("it is left out: `when` is not true");
-  std::cout << payload.value()->text << "\n";
-  return exit_ok;
-}
-
 }  // namespace
 
 void add_copies(Commands& commands) {
-  auto& action = commands.keep<std::string>();
-  auto& file = commands.keep<std::string>("-");
-  auto& attempt = commands.add(
-      commands.app, "try", "Show the result of an action's `when` and `shape` for a message",
-      [&] { return commands.with_settings([&](const Settings& settings) { return try_action(settings, action, file); }); }, kOther);
-  attempt.add_option("action", action, "A configured action")->required();
-  attempt.add_option("file", file, "The message; - (the default) reads it from standard input");
-
+  add_try(commands);
   add_copy(commands);
   add_saved_copies(commands);
   add_connectors(commands);

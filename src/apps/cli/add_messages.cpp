@@ -103,7 +103,7 @@ int tail_flows(const Target& target, const MessageArguments&, const json::object
 
 void print_message(const json::object& message) {
   std::vector<std::vector<std::string>> rows;
-  for (const auto* name : {"id", "action", "at", "origin", "file", "line", "key", "type"})
+  for (const auto* name : {"id", "action", "at", "origin", "input", "file", "line", "key", "type"})
     if (message.contains(name)) rows.push_back({name, text(message, name)});
   for (const auto& header : list(message, "headers")) rows.push_back({"header", text(header.as_object(), "name") + ": " + text(header.as_object(), "value")});
   rows.push_back({"payload", message.contains("payload") ? text(message, "payload") : "(deleted by retention)"});
@@ -119,6 +119,7 @@ void print_message(const json::object& message) {
       rows.push_back({"", text(event, "at"), text(event, "event"), duration, answer});
     }
     std::cout << format_table(rows);
+    for (const auto& output : list(destination, "outputs")) std::cout << "  output " << printable(output.as_string()) << "\n";
   }
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <iostream>
+#include <set>
 #include <span>
 
 #include "apps/cli/commands.hpp"
@@ -95,7 +96,10 @@ int run_command_line(int argc, char** argv) {
   app.formatter(std::make_shared<CommandsFirst>());
   const bool all = std::any_of(argv, argv + argc, [](const char* argument) { return std::string_view(argument) == "--help-all"; });
   Commands commands(app);
-  commands.flags.add_to(app, all ? "Settings" : "");
+  // CLI11 compares each new option with all others, so of the hundreds of settings only those that are named become one.
+  std::set<std::string_view> named;
+  for (const std::string_view argument : std::span(argv, static_cast<std::size_t>(argc))) named.insert(argument.substr(0, argument.find('=')));
+  commands.flags.add_to(app, all ? "Settings" : "", [&](const std::string& flag) { return all || named.contains("completion") || named.contains(flag); });
   for (auto* add : {add_serving, add_requests, add_dead_letters, add_flow_control, add_messages, add_flows, add_users, add_keys, add_copies, add_transfers, add_journal, add_slots, add_access, add_settings}) add(commands);
   app.add_flag_callback("--help-all", [&] {
     std::cout << app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::Normal);

@@ -42,10 +42,10 @@ CLI::Validator counted_in(std::chrono::milliseconds unit) {
   return CLI::Validator(read, "");
 }
 
-void SettingFlags::add_to(CLI::App& command, const std::string& group) {
+void SettingFlags::add_to(CLI::App& command, const std::string& group, const std::function<bool(const std::string& flag)>& is_wanted) {
   command.add_option("--config", config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   for (auto& setting : runtime::list_settings([](runtime::OptionVisitor& v) { Settings().describe(v); })) {
-    if (setting.is_secret) continue;
+    if (setting.is_secret || !is_wanted("--" + setting.flag)) continue;
     auto take = [this, flag = setting.flag](const std::string& value) { given.emplace_back(flag, value); };
     auto* option =
         command.add_option_function<std::string>("--" + setting.flag, take, setting.doc + (setting.allowed.empty() ? "" : " [" + setting.allowed + "]"));

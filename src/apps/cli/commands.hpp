@@ -26,7 +26,7 @@ struct SettingFlags {
   Role role = Role::all_in_one;
 
   /// @param group the help's heading for them; empty: it leaves them out
-  void add_to(CLI::App& command, const std::string& group);
+  void add_to(CLI::App& command, const std::string& group, const std::function<bool(const std::string& flag)>& is_wanted);
   LoadedSettings load() const;
 };
 
@@ -88,6 +88,7 @@ void add_transfers(Commands& commands);
 void add_journal(Commands& commands);
 void add_slots(Commands& commands);
 void add_copies(Commands& commands);
+void add_try(Commands& commands);
 void add_connectors(Commands& commands);
 void add_settings(Commands& commands);
 

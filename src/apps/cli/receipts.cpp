@@ -13,7 +13,7 @@ namespace {
 
 void print_receipt(const json::object& data) {
   std::cout << printable(text(data, "id")) << "  " << text(data, "state") << (data.contains("where") ? "  (" + text(data, "where") + ")" : "") << "\n";
-  for (auto* key : {"action", "reason", "accepted_at", "at", "attempts", "duplicates", "trace_id"})
+  for (auto* key : {"action", "input", "reason", "accepted_at", "at", "attempts", "duplicates", "trace_id"})
     if (data.contains(key)) std::cout << "  " << key << ": " << printable(text(data, key)) << "\n";
   if (auto* destinations = data.if_contains("destinations"))
     for (auto& element : destinations->as_array()) {
@@ -21,6 +21,7 @@ void print_receipt(const json::object& data) {
       std::cout << "  " << printable(text(one, "destination")) << "  " << text(one, "state") << "  " << text(one, "at") << "  failed " << text(one, "attempts")
                 << " times";
       std::cout << (one.contains("reason") ? "  " + printable(text(one, "reason")) : "") << "\n";
+      for (auto& output : list(one, "outputs")) std::cout << "    output " << printable(output.as_string()) << "\n";
     }
   if (auto* left_out = data.if_contains("refused"))
     for (auto& element : left_out->as_array()) {

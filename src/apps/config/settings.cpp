@@ -20,6 +20,7 @@
 #include "runtime/text/url_login.hpp"
 #include "services/broker/destination_options.hpp"
 #include "transports/http/hooks.hpp"
+#include "apps/flows/step_settings.hpp"
 
 namespace flexi::apps {
 
@@ -225,6 +226,7 @@ runtime::Problems Settings::validate() const {
     problems.push_back({"broker.max_payload_bytes", "must be at most amqp.max_body_bytes, or RabbitMQ could not carry an accepted payload"});
   append_problems(problems, "actions", services::broker::validate(actions));
   append_problems(problems, "actions", check_endpoints(actions, flows_use_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
+  append_problems(problems, "actions", check_steps(actions, flows_use_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
   for (auto& [name, action] : actions) {
     const auto path = "actions." + name + ".hook_max_body_bytes";
     if (action.hook_max_body_bytes > http.max_buffered_bytes) problems.push_back({path, "must be at most http.max_buffered_bytes"});
@@ -270,6 +272,7 @@ runtime::Problems Settings::check_files() const {
     check_tls(problems, Tls::End::client, {amqp.tls_certificate_file, amqp.tls_key_file, amqp.tls_ca_file},
               {"amqp.tls_certificate_file", "amqp.tls_key_file", "amqp.tls_ca_file"});
   if (smtp.configured()) check_file(problems, "smtp.ca_file", smtp.ca_file, kCertificate);
+  if (traits_of(role).broker) append_problems(problems, "actions", check_step_files(actions));
   for (auto& [name, action] : actions) {
     using transports::http::Secrets;
     if (!action.secret_file.empty())
@@ -415,6 +418,7 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
     action.protected_is_set = origins.contains("actions." + name + ".protected");
     action.carries_changes = carries_changes(action);
   }
+  derive_flow_settings(loaded.settings.actions);
   append(warnings, doubts);
   append(warnings, access_warnings(loaded.settings));
   const auto& smtp = loaded.settings.smtp;
@@ -422,6 +426,7 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
     warnings.push_back({"smtp.encryption", "is none, so the password is sent unencrypted: set MAIL_ENCRYPTION to tls (port 587) or ssl (465)"});
   append(warnings, endpoint_warnings(loaded.settings.actions));
+  append(warnings, expression_warnings(loaded.settings.actions));
   if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);
   // Values that could not be read keep their defaults, so the rest can be judged in the same run.
@@ -429,7 +434,8 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   append(invalid, access_problems(loaded.settings, origins));
   for (auto& problem : invalid) {
     const auto origin = origins.find(problem.path);
-    loaded.problems.push_back({problem.path, problem.message + (origin == origins.end() ? "" : " (" + origin->second + ")")});
+    if (origin != origins.end()) problem.message.insert(std::min(problem.message.find("\n    "), problem.message.size()), " (" + origin->second + ")");
+    loaded.problems.push_back(std::move(problem));
   }
   return loaded;
 }

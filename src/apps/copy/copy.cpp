@@ -10,6 +10,7 @@
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/open_file.hpp"
+#include "apps/flows/step_settings.hpp"
 
 namespace flexi::apps {
 
@@ -43,15 +44,27 @@ void announce_missing_outputs(const CopyAddresses& addresses, const CopyObserver
       observer.notice(*path + " was not created, because there was nothing to write");
 }
 
+/// The copy's own action, and the configured services that its steps may call.
+Result<services::broker::CustomActions> actions_of_copy(services::broker::CustomActions actions, const CopyAddresses& addresses) {
+  std::erase_if(actions, [&addresses](auto& entry) { return addresses.action.steps.empty() || entry.second.url.empty(); });
+  for (auto& [name, action] : actions) action.from.clear();
+  actions[kCopyAction] = addresses.action;
+  derive_flow_settings(actions);
+  auto problems = check_steps(actions, Buffer::journal);
+  if (problems.empty()) problems = check_step_files(actions);
+  if (!problems.empty()) return core::invalid_argument(problems.front().message);
+  return actions;
+}
+
 }  // namespace
 
 Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObserver& observer) {
   FLEXI_TRY(const auto addresses, CopyAddresses::of(request));
+  FLEXI_TRY(settings.actions, actions_of_copy(std::move(settings.actions), addresses));
   if (!request.rejects.empty() && !std::ofstream(request.rejects, std::ios::app))
     return core::invalid_argument("--rejects " + request.rejects + " can't be written");
   FLEXI_TRY(const auto state, CopyState::open(settings.data_dir, addresses, request));
   settings.data_dir = state->folder();
-  settings.actions = {{kCopyAction, addresses.action}};
   for (const auto& warning : endpoint_warnings(settings.actions)) observer.notice("warning: this copy " + warning.message);
   announce_start(*state, addresses, request, observer);
 

@@ -15,6 +15,7 @@ struct CopyRequest {
   std::string when{}, shape{}, rejects{};
   std::uint64_t limit = 0;  ///< 0: none
   bool drain = false, peek = false, restart = false, retry_failed = false, discard_failed = false;
+  std::vector<std::string> steps{};
 };
 
 /// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.

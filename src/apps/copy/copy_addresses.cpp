@@ -68,16 +68,6 @@ std::string plain_address_of(const std::string& text) {
   return address + "?" + query;
 }
 
-std::string address_of(const std::string& text) {
-  if (text.find("{{") != text.npos && path_exists(text)) {  // the braces are part of its name
-    auto address = plain_address_of(text);
-    for (auto at = address.find("{{"); at != address.npos; at = address.find("{{")) address.replace(at, 2, "%7B%7B");
-    return address;
-  }
-  const runtime::MaskedTemplate masked(text);
-  return masked.unmask(plain_address_of(masked.text));
-}
-
 /// Judged by the source's first file.
 bool may_have_decimal_commas(const Endpoint& source) {
   namespace file = connectors::file;
@@ -156,20 +146,31 @@ Result<void> check_history(const CopyAddresses& addresses) {
 
 }  // namespace
 
+std::string address_of_argument(const std::string& text) {
+  if (text.find("{{") != text.npos && path_exists(text)) {  // the braces are part of its name
+    auto address = plain_address_of(text);
+    for (auto at = address.find("{{"); at != address.npos; at = address.find("{{")) address.replace(at, 2, "%7B%7B");
+    return address;
+  }
+  const runtime::MaskedTemplate masked(text);
+  return masked.unmask(plain_address_of(masked.text));
+}
+
 Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   FLEXI_TRY(refuse_expanded_pattern(request));
   CopyAddresses addresses;
   auto& action = addresses.action;
-  action.from.push_back({.url = address_of(request.from)});
+  action.from.push_back({.url = address_of_argument(request.from)});
   FLEXI_TRY(const auto source, Endpoint::parse(addresses.from()));
-  for (const auto& text : request.to) action.to.push_back({.url = with_cell_options(address_of(text), source)});
+  for (const auto& text : request.to) action.to.push_back({.url = with_cell_options(address_of_argument(text), source)});
+  action.steps = request.steps;
   action.when = request.when;
   action.shape = request.shape;
   action.retention = {};
   if (const auto problems = check_endpoints({{kCopyAction, action}}); !problems.empty()) return core::invalid_argument(problems.front().message);
 
   if (std::ranges::any_of(action.to, [](auto& entry) { return is_own_service(entry.url); }))
-    return core::invalid_argument("log: and mail: are a server's own services: name them in the `to` of one of its actions (docs/guides/flows.md)");
+    return core::invalid_argument("action:, log: and mail: are a server's own services: name them in the `to` of one of its actions (docs/guides/flows.md)");
   const auto& connector = *connector_of(source);
   const bool is_pipe = source.scheme == "file" && !file_path_of(addresses.from());
   addresses.source_path = file_path_of(addresses.from());

@@ -17,6 +17,7 @@
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
 #include "stores/journal/sqlite_journal.hpp"
+#include "apps/flows/called_services.hpp"
 
 namespace flexi::apps {
 
@@ -27,6 +28,7 @@ namespace {
 
 /// After Ctrl-C, messages that have been read get this long to arrive.
 constexpr std::chrono::seconds kDeliveryGrace{2};
+constexpr std::string_view kQuotaOfFailures = "the failed messages have reached queue.max_messages or queue.max_bytes";
 
 bool is_stdout_closed() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
@@ -38,10 +40,13 @@ class CopyRun {
   CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const CopyObserver& observer)
       : flows_(flows), request_(request), addresses_(addresses), observer_(observer) {}
 
-  Result<void> start(const services::broker::CustomActions& actions, const CopyRecord& record) {
-    FLEXI_TRY(auto specs, flows_.specs_of(actions));
+  Result<void> start(const Settings& settings, const CopyRecord& record) {
+    limits_ = flow_limits(settings.queue);
+    FLEXI_TRY(check_earlier_steps());
+    FLEXI_TRY(auto specs, flows_.specs_of(settings.actions));
     adapt_source(specs.front().sources.front(), record);
     for (int number = 1; auto& destination : specs.front().destinations) {
+      if (destination.steps) continue;
       destination.identity.name = std::to_string(number++);
       // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
       if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
@@ -67,6 +72,11 @@ class CopyRun {
       const auto status = flows_.pipeline().status();
       const auto now = Steady::now();
       if (*interrupted && !give_up_at) give_up_at = now + kDeliveryGrace;
+      if (!request_.steps.empty() && blocks_steps(status)) {
+        source_failure_ = kQuotaOfFailures;
+        end_ = Copied::End::source_failed;
+        break;
+      }
       if (end_ == Copied::End::running) {
         end_ = find_end(status, *interrupted);
         if (end_ != Copied::End::running) {
@@ -124,9 +134,26 @@ class CopyRun {
 
   static core::CursorCounts totals(const pipeline::Status& status) {
     core::CursorCounts sum;
-    for (const auto& destination : status.destinations)
-      if (!destination.parked) sum += destination.counts;
+    for (const auto& destination : status.destinations) {
+      if (destination.parked && !destination.is_steps) continue;
+      sum += destination.counts;
+      if (destination.is_steps) sum.delivered -= destination.counts.delivered;  // its outputs are what is written
+    }
     return sum;
+  }
+
+  /// Without steps, their backlog would be neither processed nor delivered.
+  Result<void> check_earlier_steps() const {
+    for (const auto status = flows_.pipeline().status(); const auto& row : status.destinations)
+      if (row.is_steps && request_.steps.empty() && (row.counts.pending > 0 || (request_.retry_failed && row.counts.dead > 0)))
+        return core::invalid_argument("messages of an earlier run wait for its steps: repeat the --step flags, or deliver them unchanged with --step 'where true'");
+    return core::ok();
+  }
+
+  /// Whether a destination's dead letters alone fill its quota, so that the steps cannot continue.
+  bool blocks_steps(const pipeline::Status& status) const {
+    const auto is_full = [this](auto& row) { return !row.is_steps && (row.counts.dead >= limits_.max_messages || row.counts.held_bytes >= limits_.max_bytes); };
+    return std::ranges::any_of(status.destinations, is_full) && std::ranges::all_of(status.destinations, [](auto& row) { return (row.counts.pending > 0) == row.is_steps; });
   }
 
   static std::string destination_failure(const pipeline::Status& status) {
@@ -141,7 +168,7 @@ class CopyRun {
     const bool must_end = request_.drain || request_.peek || addresses_.is_finite;
     if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end) source_failure_ = source.reason;
     const bool is_stuck = status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
-    if (is_stuck) source_failure_ = "the failed messages have reached queue.max_messages or queue.max_bytes";
+    if (is_stuck) source_failure_ = kQuotaOfFailures;
     return !source_failure_.empty() ? Copied::End::source_failed : interrupted ? Copied::End::interrupted : Copied::End::running;
   }
 
@@ -171,6 +198,7 @@ class CopyRun {
   const CopyObserver& observer_;
   std::vector<std::shared_ptr<core::Destination>> destinations_;
   core::CursorCounts earlier_;
+  pipeline::Limits limits_;
   Copied::End end_ = Copied::End::running;
   std::string source_failure_;
 };
@@ -189,14 +217,17 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   FLEXI_TRY(const auto journal, stores::journal::open(*database, file));
   FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
   AllTransports transports(settings, process, {});
+  CalledServices services(settings, process);
+  FLEXI_TRY(services.open(transports));
   FlowSpecs::Ports ports{.reader = "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart),
                          .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
-                         .warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
+.service_of = [&services](const std::string& action) { return services.find(action); },
+.warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 
   CopyRun run(*flows, request, addresses, observer);
-  const auto started = run.start(settings.actions, state.record());
+  const auto started = run.start(settings, state.record());
   if (started) process.shards.run(run.watch(signals));
   process.shards.run(flows->stop({.grace = settings.stop_grace}));
   FLEXI_TRY(started);

@@ -25,6 +25,7 @@
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
+#include "apps/flows/chained_actions.hpp"
 
 namespace flexi::apps {
 
@@ -43,6 +44,7 @@ const Connector kEvents{.schemes = {"events"},
 
 const Connector* const kConnectors[] = {
     &kEvents,
+    &kActionConnector,
     &connectors::amqp::kConnector,
     &connectors::cron::kConnector,
     &connectors::file::kConnector,
@@ -134,7 +136,7 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
 
 bool is_own_service(const std::string& url) {
   const auto endpoint = Endpoint::parse(url);
-  return endpoint && (connector_of(endpoint.value()) == &kLogConnector || connector_of(endpoint.value()) == &kMailConnector);
+  return endpoint && (connector_of(endpoint.value()) == &kLogConnector || connector_of(endpoint.value()) == &kMailConnector || !chained_action(url).empty());
 }
 
 Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
@@ -159,9 +161,9 @@ Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, c
 }
 
 Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
-                                             const std::string& expression, runtime::Metrics& metrics) {
+                                             const std::string& expression, runtime::Metrics& metrics, runtime::LogSink& log) {
   if (when.empty() && expression.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression));
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, [&log, action](const std::string& warning) { log.warning(warning, {{"action", action}}); }));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

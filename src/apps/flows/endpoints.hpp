@@ -43,7 +43,7 @@ core::Result<OpenedSource> open_source(std::string_view url, std::string reader 
 /// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
 /// @param services what `log:` delivers to
 core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url, OwnServices* services = nullptr);
-/// `log:` or `mail:`, which only a server's actions can deliver to.
+/// `log:`, `mail:` or `action:`, which only a server's actions can deliver to.
 bool is_own_service(const std::string& url);
 /// Any destination as a request handler, for messages that do not come from a journal.
 core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
@@ -52,6 +52,6 @@ core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& 
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
-                                                   const std::string& shape, runtime::Metrics& metrics);
+                                                   const std::string& shape, runtime::Metrics& metrics, runtime::LogSink& log);
 
 }  // namespace flexi::apps

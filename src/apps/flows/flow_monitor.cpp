@@ -58,7 +58,7 @@ void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Min
   if (is_first && !row.is_remote) counters.finished.add(second.at - kInterval, 0);
   const auto delivered = counters.finished.add(second.at, static_cast<std::int64_t>(row.delivered));
   second.accepted = std::max(second.accepted, counters.accepted.add(second.at, row.counts.accepted));
-  second.delivered += delivered;
+  if (!row.is_steps) second.delivered += delivered;
   second.dead_lettered += counters.dead.add(second.at, row.counts.dead);
   second.backlog = std::max(second.backlog, row.counts.pending);
 

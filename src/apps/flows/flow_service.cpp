@@ -4,6 +4,7 @@
 #include "apps/flows/flow_status.hpp"
 #include "apps/flows/message_api.hpp"
 #include "runtime/text/json.hpp"
+#include "apps/flows/preview.hpp"
 
 namespace flexi::apps {
 
@@ -120,11 +121,12 @@ constexpr FlowOperation kFlowOperations[] = {
     {"flows.message", without_deadline<show_message>},
     {"flows.replay", without_deadline<replay_messages>}};
 
-Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const core::Request& request, const CallContext& context) {
+Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const FlowService::CurrentActions& actions, const core::Request& request, const CallContext& context) {
   const auto* json = request.payload.get_if<core::Json>();
   if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
   FLEXI_TRY(auto params, JsonObject::parse(json->text));
   if (request.action == "flows.list" || request.action == "flows.history") return read_monitor(monitor, request.action == "flows.history", params);
+  if (request.action == "flows.try") return preview_message(actions(), pipeline, params);
   for (auto& operation : kFlowOperations)
     if (operation.action == request.action) return operation.run(pipeline, params, context);
   return core::unimplemented("no action " + request.action + " here");
@@ -134,11 +136,11 @@ Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor,
 
 core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallContext context) {
   const bool only_reads = request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
-  auto& pool = request.action == "flows.search" ? searches_ : only_reads ? queries_ : changes_;
+  auto& pool = request.action == "flows.search" || request.action == "flows.try" ? searches_ : only_reads ? queries_ : changes_;
   auto operation = [this, request = std::move(request), context]() -> Result<Reply> {
     // An overview says for itself that the journal is unavailable.
     if (auto fresh = pipeline_.refresh(); !fresh && !request.action.ends_with(".list") && request.action != "flows.history") return fresh.error();
-    auto reply = run_flow_operation(pipeline_, monitor_, request, context);
+    auto reply = run_flow_operation(pipeline_, monitor_, actions_, request, context);
     if (reply && buffer_ == Buffer::rabbitmq && request.action == "flows.search")
       return core::conflict("RabbitMQ holds the messages of flows, and only the journal can be searched");
     return reply;

@@ -16,7 +16,9 @@ namespace flexi::apps {
 /// Lifetime/threads: any thread. The pipeline and the monitor outlive it; the destructor waits for running calls
 class FlowService final : public core::Handler, public core::DeadLetters, public core::ReceiptSource, public core::LedgerSource {
  public:
-  FlowService(pipeline::Pipeline& pipeline, const FlowMonitor& monitor, Buffer buffer) : pipeline_(pipeline), monitor_(monitor), buffer_(buffer) {}
+  using CurrentActions = std::function<services::broker::CustomActions()>;
+
+  FlowService(pipeline::Pipeline& pipeline, const FlowMonitor& monitor, Buffer buffer, CurrentActions actions) : pipeline_(pipeline), monitor_(monitor), buffer_(buffer), actions_(std::move(actions)) {}
 
   /// Serves backlogs.*, sources.* and flows.* (schemas/openapi.yaml).
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
@@ -47,6 +49,7 @@ class FlowService final : public core::Handler, public core::DeadLetters, public
   pipeline::Pipeline& pipeline_;
   const FlowMonitor& monitor_;
   const Buffer buffer_;
+  const CurrentActions actions_;
   // Separate, so that moving a large backlog or searching does not occupy the threads that look up receipts.
   runtime::BlockingPool queries_{{.name = "the journal", .threads = 2}}, changes_{{.name = "the journal", .threads = 1}};
   runtime::BlockingPool searches_{{.name = "the journal", .threads = 2}};

@@ -10,6 +10,9 @@
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
+#include "apps/flows/chained_actions.hpp"
+#include "apps/flows/step_settings.hpp"
+#include "drivers/wire/digest_id.hpp"
 
 namespace flexi::apps {
 
@@ -21,7 +24,7 @@ using services::broker::DestinationOptions;
 namespace {
 
 /// An ordered destination is probed with a single batch, so frequent retries cost little and its backlog resumes soon.
-constexpr std::chrono::milliseconds kFirstOrderedRetry{200}, kLongestOrderedRetry{2000};
+constexpr std::chrono::milliseconds kFirstOrderedRetry{200}, kLongestOrderedRetry{2000}, kLongestStepRetry{10'000};
 
 constexpr std::chrono::milliseconds kWebhookRetryPeriod = std::chrono::days(3);
 
@@ -42,6 +45,7 @@ pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& o
     // Time-outs make a dead letter, and thereby a gap in the order, only on request.
     if (queue.max_attempts == QueueOptions().max_attempts) policy.max_attempts = 0;
   }
+  if (destination.steps) backoff.longest = std::min(backoff.longest, std::max(backoff.first, kLongestStepRetry));
   if (own.attempts > 0) policy.max_attempts = own.attempts;
   if (own.first.count() > 0) backoff.first = own.first, backoff.longest = std::max(queue.max_retry_delay, own.first);
   if (own.longest.count() > 0) backoff.longest = own.longest, backoff.first = std::min(backoff.first, own.longest);
@@ -102,6 +106,17 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
           .max_kept_ids = queue.max_kept_ids};
 }
 
+Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const DestinationOptions& options,
+                                 std::function<void(const std::string&)> warn) {
+  if (!options.when.empty() || !options.shape.empty()) {
+    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, std::move(warn)));
+  }
+  if (!runtime::has_template(url)) return core::ok();
+  FLEXI_TRY(const auto address, AddressTemplate::of(url));
+  FLEXI_TRY(spec.target, address->compile());
+  return core::ok();
+}
+
 Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const DestinationOptions& options, bool to_queue) {
   const auto& url = entry.url;
   const auto& label = spec.identity.label;
@@ -139,9 +154,11 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   FLEXI_TRY(const auto options, DestinationOptions::of(entry, inherited));
   pipeline::DestinationSpec spec{.identity = std::move(identity), .renamed_from = canonical_address(entry.renamed_from)};
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
-  if (!writes_through() && !entry.url.empty() && !(options.when.empty() && options.shape.empty())) {
-    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, std::bind_front(ports_.warn, action)));
+  if (!writes_through() && !entry.url.empty()) {
+    FLEXI_TRY(compile_expressions(spec, entry.url, options, std::bind_front(ports_.warn, action)));
   }
+  spec.action = chained_action(entry.url);
+  if (!spec.action.empty()) return spec;
   FLEXI_TRY(open(spec, entry, options, writes_through() || (ports_.queue && inherited.has_own_consumer())));
   if (spec.ordered && !entry.url.empty()) {
     spec.reopen = [url = entry.url, services = ports_.services, warn = std::bind_front(ports_.warn, action)] {
@@ -153,21 +170,41 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);
   spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
-  if (runtime::has_template(entry.url)) {
-    FLEXI_TRY(const auto address, AddressTemplate::of(entry.url));
-    FLEXI_TRY(spec.target, address->compile());
-    spec.sending.pauses_when_gone = false;  // 410 concerns one path
-  }
+  if (spec.target) spec.sending.pauses_when_gone = false;  // 410 concerns one path
+  return spec;
+}
+
+Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& action, const CustomActionOptions& options) {
+  auto environment = step_environment(action, std::bind_front(ports_.warn, action));
+  environment.service = [this](const std::string& name) {
+    return steps::Environment::Service(std::bind_front(&pipeline::RequestTarget::send, targets_.for_handler(std::bind_front(ports_.service_of, name))));
+  };
+  environment.concurrency = static_cast<std::size_t>(defaults_.concurrency);
+  environment.timeout = defaults_.attempt_timeout;
+  environment.counts_timeouts = options.retry.attempts > 0;
+  auto chain = steps::Chain::compile(options.steps, std::move(environment));
+  if (!chain) return core::invalid_argument("actions." + action + ".steps: " + chain.error().text());
+
+  // In a cluster, only a process with the newest address runs a cursor, so that old and new steps do not take turns.
+  std::string digest;
+  for (const auto& text : options.steps) digest = drivers::wire::digest_id({digest, text});
+  const std::string kind(pipeline::kStepsKind);
+  pipeline::DestinationSpec spec{.identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
+                                 .steps = std::move(chain).value()};
+  spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;
 }
 
 Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const CustomActionOptions& options) {
   pipeline::FlowSpec flow{
       .action = action, .renamed_from = options.renamed_from, .retention = {options.retention, options.retention_max_bytes}, .write_through = writes_through()};
+  const auto reads = [&options](const char* name) { return std::ranges::count(options.origin_names, name) > 0; };
+  if (reads("host")) flow.origin_host = ports_.origin_host;
   for (std::size_t i = 0; auto& identity : identities_of(action, options.from)) {
     FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader));
     FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
     source.has_group = placement == connectors::Connector::Placement::group;
+    source.origin = {.file = reads("file"), .topic = reads("topic"), .sender = reads("sender"), .host = flow.origin_host};
     flow.sources.push_back(std::move(source));
   }
 
@@ -180,6 +217,11 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto service, make_destination(action, {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}, {}, options));
     flow.destinations.push_back(std::move(service));
   }
+  if (!options.steps.empty()) {
+    FLEXI_TRY(auto steps, make_steps(action, options));
+    flow.destinations.push_back(std::move(steps));
+  }
+  flow.needs_extended_entries = !options.origin_names.empty() || std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }
 

@@ -22,6 +22,10 @@ using ConnectDestination =
 
 pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
 
+/// Sets its `shape` and `target`.
+core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const services::broker::DestinationOptions& options,
+                                       std::function<void(const std::string&)> warn);
+
 /// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its connection.
 /// Lifetime/threads: one thread at a time
 class FlowSpecs {
@@ -36,6 +40,7 @@ class FlowSpecs {
     bool pauses_when_gone = true;                                                       ///< RequestPolicy::pauses_when_gone
     std::string host{};  ///< this machine, where the journal is shared; `queue` then serves only actions with a consumer of their own
     OwnServices* services = nullptr;
+    std::string origin_host{};  ///< this machine, for origin()
   };
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 
@@ -49,6 +54,7 @@ class FlowSpecs {
   /// @param entry without a URL: the action's service
   core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
                                                            const services::broker::CustomActionOptions& inherited);
+  core::Result<pipeline::DestinationSpec> make_steps(const std::string& action, const services::broker::CustomActionOptions& options);
   /// @param to_queue its messages are published to RabbitMQ
   core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const services::broker::DestinationOptions& options,
                           bool to_queue);

@@ -30,6 +30,7 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
                                            core::SharedJournal* shared) {
   const auto cluster = shared ? cluster_options(settings) : pipeline::ClusterOptions();
   ports.host = cluster.host;
+  ports.origin_host = settings.journal.host_name();
   if (!ports.warn) ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_,

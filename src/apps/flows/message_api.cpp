@@ -82,6 +82,7 @@ void write_message_fields(JsonWriter& json, const pipeline::Message& message) {
   write_bytes(json, "payload", message.content.bytes);
   if (!message.content.key.empty()) write_bytes(json, "key", message.content.key);
   if (message.content.bytes.size() < message.bytes) json.field("truncated", true);
+  if (!message.input_id.empty()) json.field("input", message.input_id);
   if (message.is_copy) json.field("replayed", true);
 }
 
@@ -103,6 +104,11 @@ void write_timeline(JsonWriter& json, const pipeline::MessageDetails::Destinatio
   json.begin_object().field("label", receipt.action).field("state", name_of_state(state)).field("attempts", receipt.attempts);
   if (!receipt.reason.empty()) json.field("reason", receipt.reason);
   const auto begin_event = [&json](std::string_view event, core::Timestamp at) { json.begin_object().field("event", event).field("at", core::to_rfc3339(at)); };
+  if (!receipt.outputs.empty()) {
+    json.key("outputs").begin_array();
+    for (const auto& id : receipt.outputs) json.value(id);
+    json.end_array();
+  }
   json.key("timeline").begin_array();
   begin_event("accepted", receipt.accepted_at), json.end_object();
   for (const auto& attempt : destination.attempts) {

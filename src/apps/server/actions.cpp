@@ -86,7 +86,7 @@ Result<void> Actions::open_flows(const Settings& settings, Storage& storage) {
   auto* shared = storage.shared_journal.get();
   FLEXI_TRY(flows_, Flows::open(shared ? *shared : *storage.journal, settings, std::move(ports), process_, shared));
 
-  flow_service_.emplace(flows_->pipeline(), monitor_, buffer_);
+  flow_service_.emplace(flows_->pipeline(), monitor_, buffer_, [this] { return options(); });
   const std::vector<std::reference_wrapper<core::DeadLetters>> places{*queueing_->dead_letters(), *flow_service_};
   if (embedded_queue_) {
     letters_.emplace(places, services::listener::JoinedDeadLetters::Order::newest_first);
@@ -134,7 +134,7 @@ Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const
   set->policy = policy_of(*settings_, set->options);
   set->open = open_to_other_machines(*settings_, set->options);
   FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service,
-                                                {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_}, process_.metrics));
+                                                {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_, .log = process_.log}, process_.metrics));
   FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
                                               *queueing_, before ? before->deliveries.get() : nullptr));
   return set;

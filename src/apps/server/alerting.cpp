@@ -96,7 +96,7 @@ runtime::Problems check_alerts(const alerts::AlertOptions& options) {
     if (url.starts_with(kMailto)) {
       if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
     } else if (is_own_service(url)) {
-      problems.push_back({"to", "log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
+      problems.push_back({"to", "action:, log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
     } else if (auto plain = refuse_template(url); !plain) {
       problems.push_back({"to", plain.error().message});
     } else if (auto checked = check_destination(url); !checked) {

@@ -13,6 +13,7 @@
 #include "services/broker/answer_cache.hpp"
 #include "services/broker/custom_action_options.hpp"
 #include "services/broker/make_broker.hpp"
+#include "runtime/telemetry/log_sink.hpp"
 
 namespace flexi::apps {
 
@@ -25,6 +26,7 @@ class CustomServices {
     runtime::policies::CircuitOptions circuit{};
     services::broker::AnswerCache& answers;  ///< outlives a reload
     bool counts_attempts = false;            ///< the queue's `max_attempts` is set explicitly
+    runtime::LogSink& log = runtime::LogSink::none();
   };
   /// @param connect makes the client of a target
   /// @return the first client that can't be made, by its action's name

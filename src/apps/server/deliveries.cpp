@@ -113,7 +113,7 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
       if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
-      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options.when, options.shape, process.metrics));
+      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }

@@ -63,6 +63,7 @@ constexpr Route kRoutes[] = {
     {Method::post, "/flows/resume", Target::administer, "flows.resume"},
     {Method::post, "/flows/retry", Target::administer, "flows.retry"},
     {Method::post, "/flows/replay", Target::administer, "flows.replay"},
+    {Method::post, "/flows/try", Target::administer, "flows.try"},
     {Method::get, "/system", Target::administer, actions::kSystemGet},
     {Method::get, "/system/alerts", Target::administer, "system.alerts"},
     {Method::post, "/system/alerts/try", Target::administer, "system.alerts.try"},

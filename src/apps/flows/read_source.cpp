@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/read_source.hpp"
+
+#include <thread>
+
+#include "apps/flows/endpoints.hpp"
+
+namespace flexi::apps {
+
+namespace {
+
+class VisitingIntake final : public core::Intake {
+ public:
+  explicit VisitingIntake(const SourceReading& reading) : reading_(reading) {}
+
+  bool add(const core::Record& record, const core::Origin& origin) override {
+    if (!result || count_ == reading_.limit) return false;
+    result = reading_.visit(record, origin);
+    ++count_;
+    return !stopping();
+  }
+  bool push(std::string_view) override { return !stopping(); }
+  std::size_t capacity() const override { return std::min<std::uint64_t>(reading_.limit - count_, kMaxUnacknowledged); }
+  std::optional<std::uint64_t> remaining() const override { return reading_.limit == UINT64_MAX ? std::nullopt : std::optional(reading_.limit - count_); }
+  std::uint64_t committed_count() const override { return count_; }
+  bool wait_committed(std::uint64_t, std::chrono::milliseconds) override { return true; }
+  bool flush(std::chrono::milliseconds) override { return true; }
+  std::string checkpoint() const override { return {}; }
+  bool needs_dedup_keys() const override { return false; }
+  bool sleep(std::chrono::milliseconds time) override {
+    if (!stopping()) std::this_thread::sleep_for(time);
+    return !stopping();
+  }
+  bool stopping() const override { return !result || is_drained_ || count_ == reading_.limit; }
+  bool is_draining() const override { return true; }
+  void report_connected() override {}
+  void report_lost(std::uint64_t, std::string_view) override {}
+  void report_caught_up() override { is_drained_ = true; }
+  void report_partial_failure(std::string_view reason) override {
+    if (!reason.empty()) result = core::invalid_argument(std::string(reason));
+  }
+  void report_notice(std::string_view text) override {
+    constexpr std::string_view kMark = "warning: ";
+    if (const auto at = text.find(kMark); reading_.warn && at != text.npos) reading_.warn(std::string(text).erase(at, kMark.size()));
+  }
+
+  core::Result<void> result = core::ok();
+
+ private:
+  const SourceReading& reading_;
+  std::uint64_t count_ = 0;
+  bool is_drained_ = false;
+};
+
+}  // namespace
+
+core::Result<void> read_source(const std::string& url, const SourceReading& reading) {
+  FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(url));
+  if (const auto* connector = connector_of(endpoint); !connector || !connector->can_peek || (endpoint.scheme == "file" && !file_path_of(url)))
+    return endpoint.wrong("cannot be peeked: what is read would be taken from other readers");
+  FLEXI_TRY(const auto opened, open_source(url, "flexiconnect-peek", true));
+  VisitingIntake intake(reading);
+  auto read = opened.source->run(intake);
+  return intake.result ? read : intake.result;
+}
+
+}  // namespace flexi::apps
