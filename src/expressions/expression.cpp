@@ -133,7 +133,8 @@ std::vector<std::string> origin_names(std::string_view text) {
   std::vector<std::string> names;
   const auto tokens = tokenize(text);
   for (std::size_t i = 0; tokens && i + 2 < tokens.value().size(); ++i)
-    if (const auto* call = &tokens.value()[i]; call[0].value == "origin" && call[1].is("(")) names.push_back(runtime::net::normalized_origin_name(call[2].value));
+    if (const auto* call = &tokens.value()[i]; call[0].value == "origin" && call[1].is("("))
+      names.push_back(runtime::net::normalized_origin_name(call[2].value));
   return names;
 }
 

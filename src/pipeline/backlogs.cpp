@@ -112,8 +112,9 @@ Result<Pipeline::Moved> Pipeline::reassign_backlog(const std::string& label, con
   const auto reshapes = [&action](const FlowSpec& spec) { return spec.action == action && spec.destinations.front().shape; };
   if (to.front().flow != parked.front().flow && std::any_of(impl_->specs.begin(), impl_->specs.end(), reshapes))
     return core::conflict(label + " would bypass the `when` and `shape` of " + action + ": reassign it to a destination of that action");
-  if (const auto& into = impl_->flow(to.front().flow); into.id() != parked.front().flow && !into.is_for_steps({to.front().id}) && into.is_for_steps(into.input_cursors()))
-      return core::conflict(label + " would bypass the steps of " + into.row().action + ": reassign it to " + into.row().action + "@steps");
+  if (const auto& into = impl_->flow(to.front().flow);
+      into.id() != parked.front().flow && !into.is_for_steps({to.front().id}) && into.is_for_steps(into.input_cursors()))
+    return core::conflict(label + " would bypass the steps of " + into.row().action + ": reassign it to " + into.row().action + "@steps");
   return impl_->evacuate(parked, {.outcome = Outcome::moved, .to = to.front()}, context);
 }
 

@@ -55,7 +55,9 @@ bool keep_destination(json::object& preview, const TryOptions& options) {
 
 int show_preview(json::object preview, const TryOptions& options, bool as_json) {
   if (const auto* error = preview.if_contains("error")) {
-    const steps::StepError located{.step = error->at("step").to_number<std::size_t>(), .column = error->at("column").to_number<std::size_t>(), .message = text(error->as_object(), "message")};
+    const steps::StepError located{.step = error->at("step").to_number<std::size_t>(),
+                                   .column = error->at("column").to_number<std::size_t>(),
+                                   .message = text(error->as_object(), "message")};
     std::cerr << "flexiconnect: " << show_step_error(located, json::value_to<std::vector<std::string>>(preview.at("steps"))) << "\n";
     return exit_refused;
   }
@@ -114,7 +116,9 @@ int list_functions(bool as_page) {
 void add_try(Commands& commands) {
   auto& options = commands.keep(TryOptions{.input = {.limit = 0}});
   auto& input = options.input;
-  auto& command = commands.add(commands.app, "try", "Show what an action's steps and destinations make of messages, and deliver nothing", [&] { return try_action(commands, options); }, kOther);
+  auto& command = commands.add(
+      commands.app, "try", "Show what an action's steps and destinations make of messages, and deliver nothing", [&] { return try_action(commands, options); },
+      kOther);
   command.add_option("action", options.action, "A configured action")->required();
   auto* file = command.add_option("file", input.file, "One message, or several as the action's source has them; - (the default) is standard input");
   auto* live = command.add_flag("--live", input.is_live, "Peek at the action's sources instead")->excludes(file);
@@ -128,13 +132,16 @@ void add_try(Commands& commands) {
   auto* answer = command.add_option("--answer", options.answer, "What every `call` is answered with")->type_name("JSON");
   command.add_flag("--call", options.calls, "Really call the services instead")->excludes(answer, id);
   command.add_option("--to", options.destination, "Show only this destination");
-  command.add_option("--expect", options.expect, "Fail unless the results are those in this file: one message on each line, or the output of --json")->type_name("FILE");
+  command.add_option("--expect", options.expect, "Fail unless the results are those in this file: one message on each line, or the output of --json")
+      ->type_name("FILE");
   command.add_option("--config", commands.flags.config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   commands.add_target(command);
   command.footer("Without --expect, it exits with 1 if a message fails or if none would be delivered.");
 
   auto& as_page = commands.keep<bool>();
-  commands.add(commands.app, "functions", "List the functions of expressions", [&] { return list_functions(as_page); }, kOther)
+  commands
+      .add(
+          commands.app, "functions", "List the functions of expressions", [&] { return list_functions(as_page); }, kOther)
       .add_flag("--page", as_page, "Print the tables of the reference page");
 }
 

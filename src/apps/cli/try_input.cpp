@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/cli/try_input.hpp"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <sstream>
-#include <unistd.h>
 
 #include "apps/cli/exchange.hpp"
 #include "apps/copy/copy_addresses.hpp"
@@ -85,7 +86,8 @@ core::Result<void> read_sample(const TryInput& input, const services::broker::Cu
   const bool is_large = is_file && std::filesystem::file_size(input.file, error) > kMaxSampleBytes;
   std::ostringstream buffer;
   if (input.file == "-") buffer << std::cin.rdbuf();
-  else if (std::ifstream in(input.file, std::ios::binary); !is_large && !(buffer << in.rdbuf())) return core::invalid_argument(input.file + " can't be read, or is empty");
+  else if (std::ifstream in(input.file, std::ios::binary); !is_large && !(buffer << in.rdbuf()))
+    return core::invalid_argument(input.file + " can't be read, or is empty");
   const auto text = std::move(buffer).str();
   const auto whole = runtime::trimmed(text);
 

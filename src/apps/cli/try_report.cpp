@@ -32,7 +32,9 @@ std::string outcome_line(const json::object& record) {
 }
 
 std::string failure_line(const json::value& error) {
-  const steps::StepError located{.step = error.at("step").to_number<std::size_t>(), .column = error.at("column").to_number<std::size_t>(), .message = text(error.as_object(), "message")};
+  const steps::StepError located{.step = error.at("step").to_number<std::size_t>(),
+                                 .column = error.at("column").to_number<std::size_t>(),
+                                 .message = text(error.as_object(), "message")};
   return "failed: " + (located.step == 0 ? located.message : located.text());
 }
 
@@ -108,8 +110,9 @@ int compare_lines(const std::vector<std::string>& actual, const std::vector<std:
     std::cout << "as expected: " << actual.size() << (actual.size() == 1 ? " result\n" : " results\n");
     return exit_ok;
   }
-  std::cerr << "flexiconnect: result " << got - actual.begin() + 1 << " differs from " << file << "\n  expected: "
-            << (wanted == expected.end() ? "(no more)" : printable(*wanted)) << "\n  actual:   " << (got == actual.end() ? "(no more)" : printable(*got)) << "\n";
+  std::cerr << "flexiconnect: result " << got - actual.begin() + 1 << " differs from " << file
+            << "\n  expected: " << (wanted == expected.end() ? "(no more)" : printable(*wanted))
+            << "\n  actual:   " << (got == actual.end() ? "(no more)" : printable(*got)) << "\n";
   return exit_refused;
 }
 

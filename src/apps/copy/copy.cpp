@@ -9,8 +9,8 @@
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "connectors/file/open_file.hpp"
 #include "apps/flows/step_settings.hpp"
+#include "connectors/file/open_file.hpp"
 
 namespace flexi::apps {
 

@@ -13,11 +13,11 @@
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/failed_messages.hpp"
+#include "apps/flows/called_services.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
 #include "stores/journal/sqlite_journal.hpp"
-#include "apps/flows/called_services.hpp"
 
 namespace flexi::apps {
 
@@ -146,14 +146,16 @@ class CopyRun {
   Result<void> check_earlier_steps() const {
     for (const auto status = flows_.pipeline().status(); const auto& row : status.destinations)
       if (row.is_steps && request_.steps.empty() && (row.counts.pending > 0 || (request_.retry_failed && row.counts.dead > 0)))
-        return core::invalid_argument("messages of an earlier run wait for its steps: repeat the --step flags, or deliver them unchanged with --step 'where true'");
+        return core::invalid_argument(
+            "messages of an earlier run wait for its steps: repeat the --step flags, or deliver them unchanged with --step 'where true'");
     return core::ok();
   }
 
   /// Whether a destination's dead letters alone fill its quota, so that the steps cannot continue.
   bool blocks_steps(const pipeline::Status& status) const {
     const auto is_full = [this](auto& row) { return !row.is_steps && (row.counts.dead >= limits_.max_messages || row.counts.held_bytes >= limits_.max_bytes); };
-    return std::ranges::any_of(status.destinations, is_full) && std::ranges::all_of(status.destinations, [](auto& row) { return (row.counts.pending > 0) == row.is_steps; });
+    return std::ranges::any_of(status.destinations, is_full) &&
+           std::ranges::all_of(status.destinations, [](auto& row) { return (row.counts.pending > 0) == row.is_steps; });
   }
 
   static std::string destination_failure(const pipeline::Status& status) {
@@ -221,8 +223,8 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   FLEXI_TRY(services.open(transports));
   FlowSpecs::Ports ports{.reader = "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart),
                          .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
-.service_of = [&services](const std::string& action) { return services.find(action); },
-.warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
+                         .service_of = [&services](const std::string& action) { return services.find(action); },
+                         .warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 

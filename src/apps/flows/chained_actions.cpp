@@ -20,11 +20,12 @@ core::Result<std::unique_ptr<core::Destination>> check_action_address(const driv
 
 }  // namespace
 
-const connectors::Connector kActionConnector{.schemes = {"action"},
-                                             .destination = check_action_address,
-                                             .summary = "Another action of this server",
-                                             .example = "action:orders",
-                                             .guarantees = "Order is kept. Each message is passed on once, under a new id."};
+const connectors::Connector kActionConnector{
+    .schemes = {"action"},
+    .destination = check_action_address,
+    .summary = "Another action of this server",
+    .example = "action:orders",
+    .guarantees = "Order is kept. Each message is passed on once, under a new id."};
 
 std::string chained_action(const std::string& url) {
   const auto endpoint = drivers::Endpoint::parse(url);

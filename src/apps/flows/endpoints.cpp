@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/flows/address_template.hpp"
+#include "apps/flows/chained_actions.hpp"
 #include "apps/flows/log_destination.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/flows/service_address.hpp"
@@ -25,7 +26,6 @@
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
-#include "apps/flows/chained_actions.hpp"
 
 namespace flexi::apps {
 

@@ -3,8 +3,8 @@
 
 #include "apps/flows/flow_status.hpp"
 #include "apps/flows/message_api.hpp"
-#include "runtime/text/json.hpp"
 #include "apps/flows/preview.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::apps {
 
@@ -121,7 +121,8 @@ constexpr FlowOperation kFlowOperations[] = {
     {"flows.message", without_deadline<show_message>},
     {"flows.replay", without_deadline<replay_messages>}};
 
-Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const FlowService::CurrentActions& actions, const core::Request& request, const CallContext& context) {
+Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const FlowService::CurrentActions& actions, const core::Request& request,
+                                 const CallContext& context) {
   const auto* json = request.payload.get_if<core::Json>();
   if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
   FLEXI_TRY(auto params, JsonObject::parse(json->text));

@@ -18,7 +18,8 @@ class FlowService final : public core::Handler, public core::DeadLetters, public
  public:
   using CurrentActions = std::function<services::broker::CustomActions()>;
 
-  FlowService(pipeline::Pipeline& pipeline, const FlowMonitor& monitor, Buffer buffer, CurrentActions actions) : pipeline_(pipeline), monitor_(monitor), buffer_(buffer), actions_(std::move(actions)) {}
+  FlowService(pipeline::Pipeline& pipeline, const FlowMonitor& monitor, Buffer buffer, CurrentActions actions)
+      : pipeline_(pipeline), monitor_(monitor), buffer_(buffer), actions_(std::move(actions)) {}
 
   /// Serves backlogs.*, sources.* and flows.* (schemas/openapi.yaml).
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;

@@ -4,15 +4,15 @@
 #include <algorithm>
 
 #include "apps/flows/address_template.hpp"
+#include "apps/flows/chained_actions.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/step_settings.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
+#include "drivers/wire/digest_id.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
-#include "apps/flows/chained_actions.hpp"
-#include "apps/flows/step_settings.hpp"
-#include "drivers/wire/digest_id.hpp"
 
 namespace flexi::apps {
 
@@ -189,8 +189,9 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   std::string digest;
   for (const auto& text : options.steps) digest = drivers::wire::digest_id({digest, text});
   const std::string kind(pipeline::kStepsKind);
-  pipeline::DestinationSpec spec{.identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
-                                 .steps = std::move(chain).value()};
+  pipeline::DestinationSpec spec{
+      .identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
+      .steps = std::move(chain).value()};
   spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;
 }
@@ -221,7 +222,8 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto steps, make_steps(action, options));
     flow.destinations.push_back(std::move(steps));
   }
-  flow.needs_extended_entries = !options.origin_names.empty() || std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
+  flow.needs_extended_entries =
+      !options.origin_names.empty() || std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }
 

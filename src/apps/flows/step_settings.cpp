@@ -74,7 +74,8 @@ core::Result<void> check_callable(const CustomActions& actions, const std::strin
 std::string show_step_error(const steps::StepError& error, std::span<const std::string> texts) {
   if (error.column == 0) return error.text();
   auto line = texts[error.step - 1];
-  std::ranges::replace_if(line, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(
+      line, [](unsigned char c) { return c < ' '; }, ' ');
   return error.text() + "\n    " + line + "\n    " + std::string(error.column - 1, ' ') + "^";
 }
 
@@ -96,8 +97,10 @@ runtime::Problems check_steps(const CustomActions& actions, Buffer buffer) {
   for (const auto& [name, action] : actions) {
     const bool has_chain = check_chains(problems, actions, name);
     if (action.steps.empty() && action.origin_names.empty() && !has_chain) continue;
-    if (!action.url.empty()) problems.push_back({name, "steps and origin() apply only to an action with `to`: write its service's address there instead of in url"});
-    else if (buffer == Buffer::rabbitmq) problems.push_back({name, "steps, origin() and action: need the journal, and amqp.url makes RabbitMQ the buffer: set journal.url"});
+    if (!action.url.empty())
+      problems.push_back({name, "steps and origin() apply only to an action with `to`: write its service's address there instead of in url"});
+    else if (buffer == Buffer::rabbitmq)
+      problems.push_back({name, "steps, origin() and action: need the journal, and amqp.url makes RabbitMQ the buffer: set journal.url"});
     if (action.steps.empty()) continue;
     if (std::ranges::count(action.to, pipeline::kStepsKind, &runtime::NamedAddress::name) > 0)
       problems.push_back({name + ".to", "the name \"steps\" is that of the action's steps: choose another"});

@@ -133,8 +133,9 @@ Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const
   set->options = std::move(options);
   set->policy = policy_of(*settings_, set->options);
   set->open = open_to_other_machines(*settings_, set->options);
-  FLEXI_TRY(set->services, CustomServices::open(set->options, connect_.service,
-                                                {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_, .log = process_.log}, process_.metrics));
+  FLEXI_TRY(set->services,
+            CustomServices::open(set->options, connect_.service,
+                                 {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_, .log = process_.log}, process_.metrics));
   FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
                                               *queueing_, before ? before->deliveries.get() : nullptr));
   return set;
