@@ -10,6 +10,7 @@ from collections.abc import Callable
 
 from copy_data import size_of, verify_file, write_input
 from copy_runs import Row, Run, Runner
+from copy_steps import measure_steps
 
 COLUMNS = "id bigint PRIMARY KEY, name text, city text, total numeric(10,2), day date"
 
@@ -88,6 +89,8 @@ def measure_table(runner: Runner, count: int, rounds: int) -> list[Row]:
 
 ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
     "when": measure_filter,
+    "steps": lambda runner, count, rounds: measure_steps(runner, count // 2, rounds),
+    "steps-large": lambda runner, count, _: measure_steps(runner, 5 * count, 1),
     "csv": measure_lines,
     "csv-large": lambda runner, count, _: measure_lines(runner, 10 * count, 1, with_peer=False),
     "csv-table": measure_table,

@@ -1,57 +1,238 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "drivers/sqlite/expression.hpp"
+#include "expressions/expression.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
+#include <random>
 #include <thread>
 
-namespace flexi::drivers::sqlite {
+#include "core/timestamp.hpp"
+#include "expressions/functions.hpp"
+#include "expressions/json_parser.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::expressions {
 namespace {
 
-constexpr std::string_view kOrder = R"({"id": 12345678901234567890123, "total": 120.50, "to": {"land": "DE"}, "lines": [{"n": 1}, {"n": 2}]})";
+using testing::HasSubstr;
+using testing::StartsWith;
+using Cases = std::initializer_list<std::pair<const char*, const char*>>;
+constexpr auto kCompatible = Expression::Dialect::compatible;
 
-std::string value_of(std::string_view text, std::string_view around = "%") {
-  auto expression = Expression::compile(text, {"payload", "key"}, around);
-  if (!expression) return "refused: " + expression.error().message;
-  const std::string_view values[] = {kOrder, std::string_view()};
-  auto value = expression.value()->evaluate(values);
-  return value ? value.value().value_or("NULL") : "error: " + value.error().message;
+constexpr std::string_view kOrder =
+    R"({"id": 12345678901234567890123, "next": 12345678901234567890124, "total": 120.50, "paid": true, "note": "n/a", "none": null,
+  "stra\u00dfe": "x", "log.level": 3, "to": {"land": "DE", "gr\u00fcn": 1}, "lines": [{"n": 1}, {"n": 2}]})";
+
+std::string result_of(std::string_view text, const core::Entry& entry, Expression::Dialect dialect = Expression::Dialect::strict) {
+  const auto expression = Expression::compile(text, Use::value, dialect);
+  if (!expression) return "refused at " + std::to_string(column_at(text, expression.error().offset)) + ": " + expression.error().message;
+  Arena arena;
+  Document document(entry, "orders", arena);
+  const auto value = expression.value()->evaluate(document);
+  if (!value) return "error: " + value.error().message;
+  if (!expression.value()->is_strict()) return std::string(value.value().text);
+  std::string json;
+  return append_json(json, value.value()) ? json : "error: not JSON";
+}
+
+std::string value_of(std::string_view text, Expression::Dialect dialect = Expression::Dialect::strict) {
+  return result_of(text, {.record = {.value = kOrder}}, dialect);
 }
 
 TEST(Expression, ReadsAMessage) {
-  EXPECT_EQ(value_of("payload ->> '$.total' > 100 AND payload ->> '$.to.land' = 'DE'"), "1");
-  EXPECT_EQ(value_of("key"), "NULL");
-  EXPECT_EQ(value_of("payload -> '$.id' -- its id"), "12345678901234567890123");
-  EXPECT_EQ(value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')", "json_quote(%)"),
+  EXPECT_EQ(value_of("payload ->> '$.total' > 100 AND payload ->> '$.to.land' = 'DE'", kCompatible), "1");
+  EXPECT_EQ(value_of("key", kCompatible), "null");
+  EXPECT_EQ(value_of("payload -> '$.id' -- its id", kCompatible), "12345678901234567890123");
+  EXPECT_EQ(value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')", kCompatible),
             R"({"order":12345678901234567890123,"sum":120.50,"land":"DE"})");
-  EXPECT_EQ(value_of("payload ->> '$.to.land'", "json_quote(%)"), "\"DE\"");
-  EXPECT_EQ(value_of("(SELECT sum(value ->> '$.n') FROM json_each(payload, '$.lines'))"), "3");
+  EXPECT_EQ(value_of("(SELECT sum(value ->> '$.n') FROM json_each(payload, '$.lines'))", kCompatible), "3");
+  EXPECT_EQ(value_of("json_array(7 / 2, 'n/a' * 2, upper('é'), \"word\")", kCompatible), R"([3,0,"é","word"])");
 }
 
 TEST(Expression, SeesAndDoesNothingElse) {
-  for (auto* text : {"1); SELECT (1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')", "readfile('/etc/passwd')", "payload +", "nothing",
-                     "1) FROM (SELECT 1); DROP TABLE a; --"})
-    EXPECT_TRUE(value_of(text).starts_with("refused: ")) << text << ": " << value_of(text);
-  EXPECT_TRUE(value_of("(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)").starts_with("refused: "));
+  for (auto dialect : {kCompatible, Expression::Dialect::strict})
+    for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')", "readfile('x')", "payload +", "nothing",
+                       "1)) FROM (SELECT 1); DROP TABLE a; --", "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
+      EXPECT_THAT(value_of(text, dialect), StartsWith("refused")) << text;
 }
 
-TEST(Expression, SaysWhatItCantRead) {
-  auto expression = Expression::compile("payload -> '$.a'", {"payload"}).value();
-  const std::string_view broken[] = {"{\"a\""};
-  EXPECT_EQ(expression->evaluate(broken).error().message, "malformed JSON");
-}
+TEST(Expression, SaysWhatItCantRead) { EXPECT_EQ(result_of("payload -> '$.a'", {.record = {.value = "{\"a\""}}, kCompatible), "error: malformed JSON"); }
 
 TEST(Expression, RunsOnManyThreads) {
-  auto expression = Expression::compile("payload ->> '$.n' + 1", {"payload"}).value();
-  std::vector<std::thread> threads;
+  const auto expression = Expression::compile("$.n + 1", Use::value).value();
+  std::vector<std::jthread> threads;
   for (int n = 0; n < 8; ++n)
     threads.emplace_back([&expression, n] {
       const auto json = "{\"n\":" + std::to_string(n) + "}";
-      const std::string_view values[] = {json};
-      for (int i = 0; i < 200; ++i) EXPECT_EQ(expression->evaluate(values).value(), std::to_string(n + 1));
+      const core::Entry entry{.record = {.value = json}};
+      Arena arena;
+      Document document(entry, "orders", arena);
+      for (int i = 0; i < 200; ++i) EXPECT_EQ(expression->evaluate(document).value().to_integer(), n + 1);
     });
-  for (auto& thread : threads) thread.join();
+}
+
+TEST(Expression, FindsNamesThatAreWrittenWithEscapes) {
+  for (auto* text : {"$.straße", "payload ->> '$.straße'", "payload ->> 'straße'", R"(payload ->> '$."stra\u00dfe"')"})
+    EXPECT_EQ(value_of(text, kCompatible), "\"x\"") << text;
+  EXPECT_EQ(value_of("$.to ->> 'grün'"), "1");
+  EXPECT_EQ(result_of("json_remove(payload, '$.password')", {.record = {.value = R"({"a":"\":","\u0070assword":1,"\u00fc":2})"}}, kCompatible),
+            R"({"a":"\":","\u00fc":2})");
+}
+
+TEST(Expression, KeepsWhatItDoesNotCompute) {
+  for (const auto& [text, expected] :
+       Cases{{"coalesce($.none, $.missing, $.total)", "120.50"},
+             {"CASE WHEN $.paid THEN $.id END", "12345678901234567890123"},
+             {"iif($.total > 1, $.paid, 0)", "true"},
+             {"coalesce($.none, false)", "false"},
+             {"max($.total, 1)", "120.50"},
+             {"json_object('a', $.total, 'b', $.paid, 'c', $.lines[-1], 'd', 0.1 + 0.2, 'e', 1 < 2)",
+              R"({"a":120.50,"b":true,"c":{"n":2},"d":0.30000000000000004,"e":true})"},
+             {"$.total || '/' || $.paid || '/' || $.id", R"("120.50/true/12345678901234567890123")"},
+             {"printf('%s %.1f', $.total, $.total)", R"("120.50 120.5")"},
+             {"$.total * 1", "120.5"},
+             {"$.paid + 1", "2"},
+             {"CAST($.paid AS INTEGER)", "1"},
+             {"CAST($.total AS INTEGER)", "120"},
+             {"$.\"log.level\" / 2", "1.5"},
+             {"$.id = $.next", "false"},
+             {"$.id < $.next", "true"},
+             {"$.none IS $.missing", "true"},
+             {"$.total NOT BETWEEN $.lines[0].n AND $.lines[1].n", "true"},
+             {"string($.lines[0])", R"("{\"n\":1}")"},
+             {"$.to.land = 'de' COLLATE NOCASE", "true"},
+             {"(SELECT sum(value ->> 'n') FILTER (WHERE key > 0) FROM json_each($.lines))", "2"},
+             {"EXISTS (SELECT 1 FROM json_each($.lines) AS line WHERE line.value ->> 'n' = 2)", "true"},
+             {"from_epoch(-0.25)", R"("1969-12-31T23:59:59.75Z")"},
+             {"timestamp('9999-12-31T23:59:59.123456789+01:00')", R"("9999-12-31T22:59:59.123456789Z")"},
+             {"lower('')", R"("")"}})
+    EXPECT_EQ(value_of(text), expected) << text;
+}
+
+TEST(Expression, ConvertsNothingSilently) {
+  for (auto* text :
+       {"$.note > 100",
+        "100 < $.note",
+        "$.note = $.total",
+        "$.total = '120.50'",
+        "$.note IN (1, 2)",
+        "$.note BETWEEN 1 AND 2",
+        "$.note * 2",
+        "-$.note",
+        "CASE $.note WHEN 1 THEN 2 END",
+        "CAST($.note AS INTEGER)",
+        "round($.note)",
+        "lower($.note) > 1",
+        "NOT $.note",
+        "$.paid = 'true'",
+        "$.id + 1",
+        "$.total / 0",
+        "length($.lines)",
+        "date($.note)",
+        "printf('%d', $.missing)",
+        "number('1,234')",
+        "integer($.total)",
+        "bool(2)",
+        "1e308 * 10",
+        "timestamp('2026-01-01 10:00')",
+        "timestamp('2026-10-25 02:30', 'Europe/Berlin')",
+        "timestamp('2026-02-30T00:00:00Z')",
+        "parse_time('24.12.26', '%d.%m.%Y', 'UTC')",
+        "from_epoch(1700000000000)",
+        "base64_decode('/w==')",
+        "url_decode('100%')"})
+    EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
+}
+
+TEST(Expression, ReadsCellsAsTheirSourceSays) {
+  std::string format;
+  for (const auto& [name, value] : Cases{{"decimal", ","}, {"dates", "dmy"}, {"null", "n/a"}}) core::append_header(format, {name, value});
+  const core::Entry row{.record = {.value = R"({"a":"1.234,50","b":"9","c":"n/a","d":"03.04.2026"})"}, .is_csv_row = true, .cell_format = format};
+  EXPECT_EQ(result_of("json_array($.a > 1000, $.a > $.b, $.b = '9', $.c + 1, number($.a), timestamp($.d, 'UTC'))", row),
+            R"([true,true,true,null,1234.50,"2026-04-03T00:00:00Z"])");
+}
+
+TEST(Expression, PointsToAMistake) {
+  for (const auto& [text, expected] :
+       Cases{{"$.ü = \"paid\"", "at 7: no such column: paid"},
+             {"$.a + + * 2", "at 9: syntax error at *"},
+             {"1 + shaa256($.a)", "at 5: no such function: shaa256 (did you mean sha256?)"},
+             {"$.content-type", "at 10: quote a name"},
+             {"($.a", "at 1: this parenthesis"},
+             {"$a", "at 1: unexpected $"},
+             {"$.a = null", "IS NULL"},
+             {"$.a REGEXP '('", "at 12: the pattern"},
+             {"origin('fiel')", "at 8: origin() takes"},
+             {"timestamp($.a, '../x')", "at 16: the time zone"}})
+    EXPECT_THAT(value_of(text), HasSubstr(expected)) << text;
+}
+
+TEST(Expression, EveryExampleOfTheReferenceIsTrue) {
+  std::string headers, origin;
+  core::append_header(headers, {"trace", "17"});
+  core::append_header(origin, {"topic", "house/kitchen"});
+  const core::Entry entry{.record = {.value = "{}", .headers = {headers}}, .origin = {origin}, .accepted_at = core::parse_rfc3339("2026-12-24").value()};
+  for (const auto* group : function_groups())
+    for (const auto& function : group->functions)
+      if (!group->title.empty()) EXPECT_EQ(result_of(function.example, entry), function.result) << function.example;
+}
+
+/// Without parentheses, so that the rewriter must agree with SQLite on precedence.
+std::string random_expression(std::mt19937& random, int depth) {
+  const std::vector<std::string> leaves{"$.a", "$.b", "$.c", "0", "2"};
+  const std::vector<std::string> forms{
+      "# + #",
+      "# - #",
+      "# * #",
+      "- #",
+      "# = #",
+      "# <> #",
+      "# < #",
+      "# >= #",
+      "# AND #",
+      "# OR #",
+      "NOT #",
+      "(#)",
+      "# & #",
+      "# IS #",
+      "# IS NOT #",
+      "# IS DISTINCT FROM #",
+      "# IS NOT DISTINCT FROM #",
+      "# ISNULL",
+      "# NOT NULL",
+      "# IN (#, #)",
+      "# NOT BETWEEN (#) AND #",
+      "coalesce(#, #)",
+      "CASE WHEN # THEN # END",
+      "CASE # WHEN # THEN # ELSE # END",
+      "(SELECT # WHERE #)"};
+  if (depth == 0 || random() % 4 == 0) return leaves[random() % leaves.size()];
+  std::string text;
+  for (const char c : forms[random() % forms.size()]) text += c == '#' ? random_expression(random, depth - 1) : std::string(1, c);
+  return text;
+}
+
+TEST(Expression, AgreesWithSqliteWhereNothingIsConverted) {
+  const core::Entry entry{.record = {.value = R"({"a":3,"b":1,"c":null})"}};
+  for (unsigned seed = 0; seed < 1000; ++seed) {
+    std::mt19937 random(seed);
+    const auto text = "0 + (" + random_expression(random, 3) + ")";
+    auto plain = text;
+    for (auto at = plain.find("$."); at != plain.npos; at = plain.find("$.")) plain.replace(at, 3, "(payload ->> '" + plain.substr(at + 2, 1) + "')");
+    EXPECT_EQ(result_of(text, entry), result_of(plain, entry, kCompatible)) << text;
+  }
+}
+
+TEST(JsonParser, AcceptsExactlyWhatIsJson) {
+  constexpr std::string_view kNoise = "{}[]\",:\\ 0-.etn\x01\xff";
+  for (unsigned seed = 0; seed < 5000; ++seed) {
+    std::mt19937 random(seed);
+    std::string text(kOrder);
+    for (auto edits = 1 + random() % 2; edits > 0; --edits) text.replace(random() % text.size(), random() % 3, random() % 2, kNoise[random() % kNoise.size()]);
+    Arena arena;
+    ASSERT_EQ(parse_json(text, arena).has_value(), runtime::is_json(text)) << text;
+  }
 }
 
 }  // namespace
-}  // namespace flexi::drivers::sqlite
+}  // namespace flexi::expressions

@@ -96,9 +96,10 @@ class Lookup final : public EditStep {
     if (now < next_check_) return core::ok();
     if (const auto version = current_version(); version != version_) {
       const auto file_now = std::filesystem::file_time_type::clock::now();
-      if (version.first > file_now - kCheckInterval && version.first <= file_now) return core::ok();  // it may be half written
-      if (const auto opened = open(); !opened) return core::unavailable(opened.error().message);
+      if (version.first > file_now - kCheckInterval && version.first <= file_now) return loaded_;  // it may be half written
+      if (const auto opened = open(); !opened) return loaded_ = core::unavailable(opened.error().message);
     }
+    loaded_ = core::ok();
     next_check_ = now + kCheckInterval;
     return core::ok();
   }
@@ -123,6 +124,7 @@ class Lookup final : public EditStep {
   bool is_optional_ = false;
   LookupTable table_;
   Version version_;
+  core::Result<void> loaded_ = core::ok();
   std::chrono::steady_clock::time_point next_check_;
 };
 

@@ -9,10 +9,10 @@ LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "formats": 2.5, "expressions": 2
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
 DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo", "connectors/mongodb"},
-           "sqlite3.h": {"drivers/sqlite", "stores/sqlite"},
+           "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
-           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp"}, "cctz/civil_time.h": {"connectors/cron"},
+           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
            "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}}
 

@@ -19,7 +19,7 @@ class ClusterWorld {
     bool journal_ignores_fences = false, destination_ignores_fences = false;
   };
 
-  ClusterWorld(std::uint64_t seed, Defects defects) : random_(seed), defects_(defects) {
+  ClusterWorld(std::uint64_t seed, Defects defects, bool has_steps = false) : random_(seed), defects_(defects), has_steps_(has_steps) {
     database_.checks_fences = !defects.journal_ignores_fences;
     database_.observe = [this](auto& transaction) { observe(transaction); };
     for (std::uint64_t i = 0; i < 3; ++i) start(nodes_.emplace_back(database_, 3 * seed + i));
@@ -35,7 +35,7 @@ class ClusterWorld {
     for (auto& node : nodes_) node.link.is_cut = false;
     for (int rounds = 0; rounds < 80 && !is_complete(); ++rounds) pass(500ms);
     check(is_complete(), "messages are lost, or the counts differ");
-    check(table_ == journal_order_, "the destination differs from the journal");
+    check(table_ == expected(), "the destination differs from the journal");
     return violation_;
   }
 
@@ -90,6 +90,11 @@ class ClusterWorld {
       return std::unique_ptr<core::Destination>(new FencedTable(*this, node));
     };
     flow.destinations = {{.identity = named("orders", "out"), .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
+    if (has_steps_)
+      flow.destinations.push_back(scripted_steps("orders", 2, [this, &node](int message) {
+        stall(node);
+        return std::vector(copies_of(message), std::to_string(message));
+      }));
     node.pipeline =
         pipeline::Pipeline::open({node.link, node.scheduler, runtime::LogSink::none(), metrics, {}, &node.link, {"node", "host", 3s, random_()}}).value();
     check(node.pipeline->configure({flow}).has_value(), "the flow cannot be configured");
@@ -128,6 +133,7 @@ class ClusterWorld {
   void observe(const core::Transaction& transaction) {
     for (const auto& row : transaction.batches)
       for (std::size_t i = 0; i < row.batch->size(); ++i) {
+        if (!(*row.batch)[i].input_id.empty()) continue;
         const int message = std::stoi(std::string((*row.batch)[i].record.value_bytes()));
         check(std::ranges::count(journal_order_, message) == 0, "a message is in the journal twice");
         check(message == table || message >= group || std::ranges::count(journal_order_, message - 1) == 1, "a row has overtaken another");
@@ -135,9 +141,17 @@ class ClusterWorld {
       }
   }
 
+  std::size_t copies_of(int message) const { return has_steps_ ? message % 3 : 1; }
+  std::vector<int> expected() const {
+    std::vector<int> messages;
+    for (const int message : journal_order_) messages.insert(messages.end(), copies_of(message), message);
+    return messages;
+  }
+
   bool is_complete() {
     const auto counts = database_.rows.real->load().value().cursors.at(0).counts;
-    return counts.accepted == 3 * kPerInput && counts.delivered == counts.accepted && counts.pending == 0 && answered_ == kPerInput;
+    return std::ssize(journal_order_) == 3 * kPerInput && counts.accepted == std::ssize(expected()) && counts.delivered == counts.accepted &&
+           counts.pending == 0 && answered_ == kPerInput;
   }
 
   void pass(std::chrono::milliseconds time) {
@@ -174,6 +188,7 @@ class ClusterWorld {
 
   std::mt19937_64 random_;
   const Defects defects_;
+  const bool has_steps_;
   SharedDatabase database_;
   std::deque<Node> nodes_;
   std::vector<int> journal_order_, table_;
@@ -182,6 +197,10 @@ class ClusterWorld {
   bool faulty_ = true;
   std::string violation_;
 };
+
+TEST(ClusterSimulation, StepsCommitTheirOutputsOnce) {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) ASSERT_EQ(ClusterWorld(seed, {}, true).run(), "") << seed;
+}
 
 TEST(ClusterSimulation, RandomSchedulesLoseAndDoubleNothing) {
   const char *first_text = std::getenv("FLEXI_SIMULATION_SEED"), *count_text = std::getenv("FLEXI_SIMULATION_SCHEDULES");

@@ -130,6 +130,32 @@ struct ScriptedDestination final : core::Destination {
   std::size_t largest;
 };
 
+/// The script gives an input's outputs. Its invalid_argument rejects the input, and any other error is an outage.
+inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::size_t max_inputs, std::function<Result<std::vector<std::string>>(int)> script) {
+  struct Scripted final : core::Steps {
+    std::size_t max_inputs() const override { return largest; }
+    Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override {
+      for (const auto& input : inputs) {
+        const auto values = on_input(std::stoi(std::string(input.record.value_bytes())));
+        if (!values && values.error().kind != core::ErrorKind::invalid_argument) return values.error();
+        std::vector<Output> outputs;
+        for (std::size_t i = 0; values && i < values.value().size(); ++i) outputs.push_back({.record = {.value = values.value()[i]}});
+        if (!values) sink.reject(input, values.error());
+        else if (!sink.finish(input, outputs)) break;
+      }
+      return core::ok();
+    }
+    std::function<Result<std::vector<std::string>>(int)> on_input;
+    std::size_t largest = 1;
+  };
+  const auto steps = std::make_shared<Scripted>();
+  steps->on_input = std::move(script);
+  steps->largest = max_inputs;
+  pipeline::DestinationSpec spec{.identity = named(action, "steps"), .steps = steps};
+  spec.identity.kind = pipeline::kStepsKind;
+  return spec;
+}
+
 struct ScriptedTarget final : pipeline::RequestTarget {
   explicit ScriptedTarget(std::function<void(core::Request, Done)> script) : on_send(std::move(script)) {}
   void send(core::Request request, core::CallContext, Done done) override { on_send(std::move(request), std::move(done)); }

@@ -11,7 +11,6 @@ import websocket
 from ways_in import GRPC_KINDS, SECONDS, Amqp, Grpc, Rpc, generated_grpc
 
 PROXY = {"X-Forwarded-For": "192.0.2.7"}
-NEW_CONNECTION = {"Connection": "close"}  # httpx lacks TCP_NODELAY, so on a kept connection each body waits 40 ms for a delayed ACK
 
 
 def bearer(token):
@@ -39,7 +38,7 @@ def json_rpc_kind(text):
 
 class HttpHandle:
     def __init__(self, instance, headers=None):
-        self.client = instance.client(headers=NEW_CONNECTION | (headers or {}))
+        self.client = instance.client(headers=headers or {})
         self.close = self.client.close
 
     def call(self, action, payload, token):

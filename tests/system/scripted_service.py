@@ -21,6 +21,7 @@ class Service:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True
 
             def setup(self):
                 super().setup()
@@ -32,6 +33,8 @@ class Service:
                     {"method": self.command, "path": self.path, "headers": {key.lower(): value for key, value in self.headers.items()}, "body": body}
                 )
                 answer = outer.script.popleft() if outer.script else outer.always or (200, json.dumps({"n": len(outer.requests), "by": name}).encode(), {})
+                if callable(answer):
+                    answer = answer(body)
                 if answer in ("silence", "late"):
                     outer.release.wait(60)
                 if answer == "late":
@@ -55,7 +58,7 @@ class Service:
         self.server.daemon_threads = True
         self.port = self.server.server_port
         self.url = f"http://{address}:{self.port}/v1/do?x=1"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
 
     def ids(self):
         return [request["headers"]["x-flexi-id"] for request in self.requests]

@@ -9,7 +9,7 @@ import subprocess
 
 import access_ingresses as ingresses
 import pytest
-from access_ingresses import NEW_CONNECTION, PROXY, bearer, kind_of
+from access_ingresses import PROXY, bearer, kind_of
 from conftest import all_logs, envelope, eventually
 from flow_support import action
 from program import Instance, run_cli
@@ -200,7 +200,7 @@ def test_http_routes(deployment, place):
             continue
         method, path = re.sub(r"\{\w+\}", "424242", row["route"]).split()
         process = deployment.system.at(path)
-        with process.client(headers=NEW_CONNECTION | (PROXY if place == "remote" else {})) as client:
+        with process.client(headers=PROXY if place == "remote" else {}) as client:
 
             def call(_, payload, token, client=client, method=method, path=path):
                 return kind_of(client.request(method, path, headers=bearer(token), **{"params" if method == "GET" else "json": payload}))
