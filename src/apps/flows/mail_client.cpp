@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/hops.hpp"
 #include "drivers/wire/content.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "runtime/policies/fallback.hpp"
@@ -94,6 +95,8 @@ class MailClient final : public core::Client {
 
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     auto mail = request_for(request);
+    // The journal has counted a caller's message, not this mail, so the mail service must count it as accepted too.
+    if (core::counted_by_publisher(context.hops)) context.hops.erase(context.hops.rfind(">amqp"), std::string_view(">amqp").size());
     return mail ? services_.handle(std::move(mail).value(), std::move(context)) : runtime::policies::refuse(std::move(mail).error());
   }
 

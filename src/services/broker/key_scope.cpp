@@ -5,6 +5,7 @@
 
 #include "core/caller_name.hpp"
 #include "runtime/async/completion.hpp"
+#include "runtime/text/hex.hpp"
 #include "services/broker/payload_digest.hpp"
 
 namespace flexi::services::broker {
@@ -12,11 +13,8 @@ namespace flexi::services::broker {
 core::MessageId scoped_id(std::string_view key, std::string_view caller) {
   const auto name = core::caller_name(caller);
   if (auto id = core::MessageId::from_key(key, name); id && name.find('~') == name.npos) return std::move(id).value();
-  constexpr std::string_view kDigits = "0123456789abcdef";
   const auto digest = digest_of({.action = std::string(name), .payload = core::Json{std::string(key)}});
-  std::string hex;
-  for (const auto byte : digest.bytes) hex.append({kDigits[byte >> 4], kDigits[byte & 15]});
-  return core::MessageId::from_key(hex, name.substr(0, name.find(':') + 1)).value();
+  return core::MessageId::from_key(runtime::to_hex(digest.bytes), name.substr(0, name.find(':') + 1)).value();
 }
 
 core::awaitable<core::Result<core::Reply>> KeyScope::handle(core::Request request, core::CallContext context) {
