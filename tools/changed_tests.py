@@ -61,7 +61,7 @@ def select_source(path: str) -> Selection | None:
     if re.search(r"(test|_fuzz)\.cpp$|/corpus/", path):
         return Selection(cpp_folders={folder})
     if folder == "src/steps":
-        return Selection(cpp_folders={folder}, python=tests_about("steps|preview", "system/", "cluster/") | {MANUAL})
+        return Selection(cpp_folders={folder}, python=tests_about("steps|preview", "system/") | {MANUAL})
     if layer_and_name := re.fullmatch(r"src/(\w+)/(\w+)", folder):
         layer, name = layer_and_name.groups()
         if layer == "connectors":

@@ -6,17 +6,20 @@ import hashlib
 import json
 import pathlib
 import re
+import sys
 import threading
 
 import pytest
-
-from cluster_support import cluster  # noqa: F401, isort: skip
 from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from test_custom_targets import GrpcService, RpcService
+from test_openapi import check
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "cluster"))
+
+from cluster_support import cluster  # noqa: F401
 from kafka_system import Kafka
 from mqtt_system import Mqtt
 from system import Message
-from test_custom_targets import GrpcService, RpcService
-from test_openapi import check
 
 GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
 
@@ -185,7 +188,8 @@ def test_the_ids_of_outputs_and_calls_never_change(serve, make_webhook):
     server = serve(action(steps=["call geo"], to=["action:next"]) + action("geo", url=[service.url]) + action("next", to=["file:out"]))
     [output] = server.expect_receipt(server.send({"a": 1}, key="17"), "stored")["destinations"][0]["outputs"]
     [chained] = server.get(f"/receipts/{output}")["destinations"][0]["outputs"]
-    assert [*service.ids(), output, chained] == ["IDS"]
+    assert (service.ids(), output) == (["c292e0f9058d2f3af22e8f82c07c7434"], "a24b1d542cede2db45f5cb80dfa6c611")
+    assert chained == "IDS"
 
 
 def test_kills_lose_and_double_no_output(start, tmp_path):
