@@ -75,22 +75,37 @@ Start find_start(std::string_view head, const TextForm& form, std::int64_t skip)
   for (; skip > 0; --skip) start.offset = line_end(), ++start.line;
   std::string buffer;
   const auto line = form.without_line_end(form.decode(head.substr(start.offset, line_end() - start.offset), buffer).value_or(""));
-  if (line.size() == 5 && line.starts_with("sep=")) return {line_end(), start.line + 1, line.back()};
+  if (line.find_last_not_of('\r') == 4 && line.starts_with("sep=")) return {line_end(), start.line + 1, line[4]};
   return start;
 }
 
 std::string shown(char delimiter) { return delimiter == '\t' ? "tab" : std::string(1, delimiter); }
 
-Result<Sample> choose_delimiter(std::string_view head, More more, const TextForm& form, bool quotes, Start start) {
-  if (start.delimiter != 0) return take_sample(head, more, form, {start.delimiter, quotes}, start);
+bool has_decimal_comma(const SampleRow& row) {
+  return std::ranges::any_of(row.cells, [](auto& cell) { return cell.find(',') != cell.npos && runtime::read_number(cell, {.decimal = ","}); });
+}
+
+Result<Sample> choose_delimiter(std::string_view head, More more, const TextForm& form, CsvSyntax syntax, Start start) {
+  const auto split_by = [&](char delimiter) {
+    syntax.delimiter = delimiter;
+    return take_sample(head, more, form, syntax, start);
+  };
+  if (start.delimiter != 0) return split_by(start.delimiter);
   std::vector<Sample> samples;
-  for (const char delimiter : {',', ';', '\t', '|'}) samples.push_back(take_sample(head, more, form, {delimiter, quotes}, start));
+  for (const char delimiter : {',', ';', '\t', '|'}) samples.push_back(split_by(delimiter));
+  // A delimiter that does not occur must not win by hiding an unclosed quote.
+  if (std::ranges::all_of(samples, [](auto& each) { return each.width <= 1; }))
+    if (const auto unclosed = std::ranges::find(samples, 0U, &Sample::width); unclosed != samples.end()) return std::move(*unclosed);
   std::ranges::stable_sort(samples, [](auto& a, auto& b) { return a.rank() > b.rank(); });
   if (samples[0].width > 1 && samples[0].rank() == samples[1].rank()) {
     const auto first = shown(samples[0].delimiter), second = shown(samples[1].delimiter);
     return core::invalid_argument("the delimiter is ambiguous: both \"" + first + "\" and \"" + second + "\" give " + std::to_string(samples[0].width) +
                                   " columns (add ?delimiter=" + first + " or ?delimiter=" + second + ")");
   }
+  if (const auto& other = samples[1];
+      samples[0].delimiter == ',' && other.width > 1 && other.agreeing >= samples[0].agreeing && std::ranges::any_of(other.rows, has_decimal_comma))
+    return core::invalid_argument("the delimiter is ambiguous: the commas may be decimal separators (if so, add ?delimiter=" + shown(other.delimiter) +
+                                  " or else ?delimiter=,)");
   return std::move(samples.front());
 }
 
@@ -145,6 +160,7 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
   const auto where = "the header in line " + std::to_string(row.line);
   if (row.syntax.problem == CsvRows::Row::Problem::unclosed_quote) return core::invalid_argument(where + " has a quote that is not closed");
   if (row.syntax.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument("in " + where + ", " + form.encoding_problem());
+  if (row.syntax.problem == CsvRows::Row::Problem::escaped_quote) return core::invalid_argument("in " + where + ", " + std::string(kEscapedQuoteProblem));
   layout.header = row.cells;
   layout.syntax.padded = row.cells.size() > 1 && std::all_of(row.cells.begin() + 1, row.cells.end(), [](auto& cell) { return cell.starts_with(' '); });
   for (std::size_t i = 1; layout.syntax.padded && i < row.cells.size(); ++i) layout.header[i].erase(0, 1);
@@ -164,8 +180,11 @@ Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm
   auto start = find_start(head, form, options.skip);
   FLEXI_TRY(const char configured, parse_delimiter(options.delimiter));
   if (configured != 0 || format == Format::tsv) start.delimiter = configured != 0 ? configured : '\t';
-  FLEXI_TRY(const auto sample, choose_delimiter(head, more, form, options.quotes, start));
-  CsvLayout layout{.syntax = {sample.delimiter, options.quotes}, .data_begin = start.offset};
+  CsvSyntax syntax{.quotes = options.quotes};
+  if (!options.escape.empty()) syntax.escape = options.escape == "none" ? CsvSyntax::Escape::none : CsvSyntax::Escape::backslash;
+  FLEXI_TRY(const auto sample, choose_delimiter(head, more, form, syntax, start));
+  syntax.delimiter = sample.delimiter;
+  CsvLayout layout{.syntax = syntax, .data_begin = start.offset};
   if (sample.rows.empty()) return layout;
 
   std::size_t index = 0;
@@ -177,10 +196,12 @@ Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm
   if (options.header) {
     FLEXI_TRY(read_header(layout, first, form));
   } else {
-    layout.names = unique_names(std::vector<std::string>(first.cells.size()));
-    layout.required_cells = first.cells.size();
+    layout.required_cells = first.syntax.problem == CsvRows::Row::Problem::unclosed_quote ? std::max<std::size_t>(sample.width, 1) : first.cells.size();
+    layout.names = unique_names(std::vector<std::string>(layout.required_cells));
   }
   if (index > 0) layout.notice = "the header is in line " + std::to_string(first.line) + ", and the lines above it are skipped (to choose, add ?skip=N)";
+  if (index == 1 && !first.after_blank && sample.rows.front().cells.size() == 1 && sample.delimiter != ',' && start.delimiter == 0)
+    layout.notice = "warning: " + layout.notice + "; if the table has only one column, add ?delimiter=,";
   if (options.columns.empty()) return layout;
 
   const auto columns = runtime::parse_list(options.columns);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/csv_parser.hpp"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 #include "formats/line_format.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -17,6 +20,9 @@ namespace {
 constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
     {"text", CellType::text},   {"string", CellType::text},     {"number", CellType::number}, {"float", CellType::number}, {"integer", CellType::integer},
     {"int", CellType::integer}, {"boolean", CellType::boolean}, {"bool", CellType::boolean},  {"date", CellType::date},    {"json", CellType::json}};
+
+constexpr std::string_view kReorderedHeader =
+    "the row is a header with the columns in another order (read each export as a file of its own; if it is data, add ?header=no&skip=1&columns=NAMES)";
 
 constexpr auto kNeedsEscape = [] {
   std::array<bool, 256> table{};
@@ -67,6 +73,7 @@ class CsvParser final : public RecordParser {
       const auto raw = text.substr(0, row.bytes);
       parsed.value = form_.without_line_end(form_.decode(raw, scratch_).value_or(raw));
       parsed.defect = defect_ = converted.error().message;
+      parsed.is_fatal = defect_ == kReorderedHeader;
     } else {
       parsed.value = {json_.data(), size_};
     }
@@ -81,14 +88,35 @@ class CsvParser final : public RecordParser {
 
   Result<void> check(const CsvRows::Row& row) const {
     if (row.problem == CsvRows::Row::Problem::unclosed_quote)
-      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no)");
+      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no; if backslashes escape quotes, add ?escape=backslash)");
     if (row.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument(form_.encoding_problem());
+    if (row.problem == CsvRows::Row::Problem::escaped_quote) return core::invalid_argument(std::string(kEscapedQuoteProblem));
     const auto& cells = rows_.cells();
+    if (reorders_header(cells)) return core::invalid_argument(std::string(kReorderedHeader));
     if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
       return core::invalid_argument("the row has " + std::to_string(cells.size()) + (cells.size() == 1 ? " cell" : " cells") + " instead of " +
                                     std::to_string(layout_.required_cells) + (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
     if (repeats_header(cells)) return core::invalid_argument("the row repeats the header");
     return core::ok();
+  }
+
+  /// Whether the cells are distinct names of the header, of which one has moved. In a wider table, one name may be new.
+  bool reorders_header(const std::vector<std::string_view>& cells) const {
+    const auto& header = layout_.header;
+    if (cells.size() < std::max<std::size_t>(layout_.required_cells, 2)) return false;
+    std::size_t unknown = 0;
+    bool has_moved = false;
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      auto cell = cells[i];
+      if (cell.starts_with("\xEF\xBB\xBF")) cell = cell.size() > 4 && cell[3] == '"' ? cell.substr(4, cell.size() - 5) : cell.substr(3);
+      const auto is_cell = [cell](const std::string& name) { return name.size() == cell.size() && ::strncasecmp(name.data(), cell.data(), cell.size()) == 0; };
+      if (i < header.size() && is_cell(header[i])) continue;
+      const bool may_be_name = !cell.empty() && (std::isalpha(static_cast<unsigned char>(cell[0])) || cell[0] == '_' || (cell[0] & 0x80) != 0);
+      if (may_be_name && std::ranges::any_of(header, is_cell) && std::ranges::count(cells, cells[i]) == 1) has_moved = true;
+      else if (!may_be_name && std::ranges::any_of(header, is_cell) && !cell.empty()) continue;
+      else if (!may_be_name || cells.size() < 4 || ++unknown > 1) return false;
+    }
+    return has_moved;
   }
 
   /// Concatenated exports repeat their byte-order mark too.

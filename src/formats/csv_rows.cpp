@@ -30,7 +30,9 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
     const auto raw = text.substr(position, end - position);
     const auto decoded = form_.decode(raw, decoded_);
     if (!decoded || !runtime::is_utf8(*decoded)) row.problem = Row::Problem::encoding;
-    const auto whole = decoded.value_or(raw), line = form_.without_line_end(whole);
+    const auto whole = decoded.value_or(raw);
+    auto line = form_.without_line_end(whole);
+    while (line.ends_with('\r')) line.remove_suffix(1);  // CR LF written in Windows' text mode is CR CR LF
     if (!in_quotes && (!syntax_.quotes || line.find('"') == line.npos)) return split_plain(line), finish(end);
 
     if (!in_quotes) first_line_bytes = end, content_.clear(), ends_.clear();
@@ -59,9 +61,15 @@ void CsvRows::split_plain(std::string_view line) {
 
 std::size_t CsvRows::append_quoted(std::string_view line, std::size_t from) {
   for (;;) {
-    const auto quote = line.find('"', from);
+    const auto quote = syntax_.escape == CsvSyntax::Escape::backslash ? line.find_first_of("\"\\", from) : line.find('"', from);
     content_.append(line.substr(from, quote - from));
     if (quote == line.npos) return quote;
+    if (line[quote] == '\\') {
+      const bool escapes = quote + 1 < line.size() && (line[quote + 1] == '"' || line[quote + 1] == '\\');
+      content_ += line[quote + escapes];
+      from = quote + escapes + 1;
+      continue;
+    }
     if (quote + 1 == line.size() || line[quote + 1] != '"') return quote + 1;
     content_ += '"';
     from = quote + 2;
@@ -84,6 +92,8 @@ CsvRows::LineResult CsvRows::add_line(std::string_view line, std::string_view li
       end = skip_spaces(closed);
       if (end < line.size() && line[end] != syntax_.delimiter) {
         if (in_quotes) return LineResult::malformed;
+        if (syntax_.escape == CsvSyntax::Escape::unknown && line.substr(first, closed - first).find("\\\"") != line.npos)
+          scan_.row.problem = Row::Problem::escaped_quote;
         content_.resize(content_begin);
         scan_.row.has_stray_quotes = true;
         end = line.npos;

@@ -18,13 +18,15 @@ struct CsvSyntax {
   char delimiter = ',';
   bool quotes = true;
   bool padded = false;  ///< a space after a delimiter belongs to it
+  enum class Escape { unknown, backslash, none };
+  Escape escape = Escape::unknown;
 };
 
 /// Lifetime/threads: one thread
 class CsvRows {
  public:
   struct Row {
-    enum class Problem { none, unclosed_quote, encoding };
+    enum class Problem { none, unclosed_quote, encoding, escaped_quote };
     std::size_t bytes = 0;  ///< 0: the text ends within the row
     std::uint64_t line_ends = 0;
     bool unterminated = false;
@@ -62,6 +64,8 @@ class CsvRows {
   std::vector<std::size_t> ends_;  ///< of the cells in content_
   std::vector<std::string_view> cells_;
 };
+
+inline constexpr std::string_view kEscapedQuoteProblem = "a quote follows a backslash (if that escapes it, add ?escape=backslash; otherwise add ?escape=none)";
 
 bool is_blank_cell(std::string_view cell);
 /// The number of cells without the blank ones at the end.

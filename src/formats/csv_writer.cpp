@@ -16,7 +16,9 @@ void append_cell(std::string& out, std::string_view text, bool is_text, CsvWrite
   const bool escaped = is_text && writer.escape_formulas && is_formula(text);
   writer.escaped_cells += escaped;
   const bool has_special = std::ranges::any_of(text, [&](char c) { return c == '"' || c == '\r' || c == '\n' || c == writer.delimiter; });
-  const bool quoted = has_special || text.starts_with(' ') || text.ends_with(' ') || (text.empty() && writer.names.size() == 1);
+  // A single column shows no delimiter, so a reader would take any other for it.
+  const bool quoted =
+      has_special || text.starts_with(' ') || text.ends_with(' ') || (writer.names.size() == 1 && (text.empty() || text.find_first_of(",;\t|") != text.npos));
   if (quoted) out += '"';
   if (escaped) out += '\'';
   if (!has_special) out += text;

@@ -5,16 +5,12 @@
 #include <cctype>
 #include <utility>
 
+#include "formats/registry.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::formats {
 
 namespace {
-
-/// The first name of a format is the value of the option.
-constexpr std::pair<std::string_view, Format> kFormats[] = {{"lines", Format::lines}, {"jsonl", Format::jsonl}, {"ndjson", Format::jsonl},
-                                                            {"json", Format::json},   {"csv", Format::csv},     {"tsv", Format::tsv},
-                                                            {"tab", Format::tsv}};
 
 std::string extension_of(std::string_view path) {
   const auto dot = path.find_last_of("./");
@@ -32,13 +28,17 @@ std::string_view without_compression_extension(std::string_view path) {
   return compression_of_path(path) == Compression::none ? path : path.substr(0, path.rfind('.'));
 }
 
-Format format_of_path(std::string_view path) {
+Format format_of_path(std::string_view path) { return record_format_of_path(path).kind; }
+
+const RecordFormat& record_format_of_path(std::string_view path) {
   path = without_compression_extension(path);
   auto extension = extension_of(path);
   // Rotation appends a number or a date: "orders.csv.2026-12-21.1".
   for (; !extension.empty() && extension.find_first_not_of("0123456789-") == extension.npos; extension = extension_of(path))
     path.remove_suffix(extension.size() + 1);
-  return format_named(extension, {});
+  for (const auto& format : record_formats())
+    if (std::ranges::count(format.extensions, extension) > 0) return format;
+  return record_format("lines");
 }
 
 core::Result<void> check_extension(std::string_view path) {
@@ -50,16 +50,10 @@ core::Result<void> check_extension(std::string_view path) {
 
 Format format_named(std::string_view name, std::string_view path) {
   if (name == "auto" && !path.empty()) return format_of_path(path);
-  for (const auto& [known, format] : kFormats)
-    if (known == name) return format;
-  return Format::lines;
+  return record_format(name).kind;
 }
 
-std::string_view name_of(Format format) {
-  for (const auto& [name, known] : kFormats)
-    if (known == format) return name;
-  return {};
-}
+std::string_view name_of(Format format) { return record_format({}, format).name; }
 
 core::Result<char> parse_delimiter(std::string_view text) {
   constexpr std::pair<std::string_view, char> kWords[] = {{"", '\0'},         {"tab", '\t'}, {"\\t", '\t'}, {"comma", ','},

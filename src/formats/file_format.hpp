@@ -8,9 +8,11 @@
 
 namespace flexi::formats {
 
+/// The kind of text, which decides the options that apply and how records are written.
 enum class Format { lines, jsonl, json, csv, tsv };
 enum class Compression { none, gzip, zstd };
 
+/// Those that can be written.
 inline constexpr const char* kFormatNames = "lines, jsonl, json, csv, tsv, auto";
 
 /// By the extension before that of a compression, in any case. Unknown ones mean `lines`.
@@ -19,7 +21,7 @@ Format format_of_path(std::string_view path);
 core::Result<void> check_extension(std::string_view path);
 Compression compression_of_path(std::string_view path);
 std::string_view without_compression_extension(std::string_view path);
-/// @param name one of kFormatNames; empty: `lines`
+/// @param name the option `format`; empty: `lines`
 Format format_named(std::string_view name, std::string_view path);
 std::string_view name_of(Format format);
 inline bool is_table(Format format) { return format == Format::csv || format == Format::tsv; }

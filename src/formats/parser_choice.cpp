@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "formats/csv_parser.hpp"
+#include "formats/registry.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_format.hpp"
 
@@ -43,7 +44,12 @@ Format apparent_format(std::string_view head, const TextForm& form, std::string_
   return looks_like_table(lines) ? Format::csv : Format::lines;
 }
 
-Result<void> choose_table(ParserChoice& choice, std::string_view head, More more, Format format, const ReadOptions& options) {
+bool is_all_there(const TextHead& text) { return text.more == More::none || text.bytes.size() >= kHeadBytes; }
+
+}  // namespace
+
+Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
+  const auto& [head, more, format, options, path, resumes] = text;
   const bool is_whole = head.size() < kHeadBytes;
   FLEXI_TRY(auto layout, detect_layout(head, is_whole ? more : More::coming, choice.form, format, options));
   if (layout.names.empty() && !is_whole)
@@ -57,7 +63,26 @@ Result<void> choose_table(ParserChoice& choice, std::string_view head, More more
   return core::ok();
 }
 
-}  // namespace
+Result<void> choose_json(ParserChoice& choice, const TextHead& text) {
+  const auto& [head, more, format, options, path, resumes] = text;
+  const bool has_value = head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
+  if (has_value || is_all_there(text)) choice.parser = make_json_parser(choice.form, head, resumes);
+  return core::ok();
+}
+
+Result<void> choose_lines(ParserChoice& choice, const TextHead& text) {
+  const auto& [head, more, format, options, path, resumes] = text;
+    // In logs and pipes, lone CRs usually redraw a progress line.
+  const bool has_feed = head.find('\n') != head.npos;
+  if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
+  if (!has_feed && !is_all_there(text) && (options.follow || more == More::coming || choice.form.line_end != '\r')) return core::ok();
+  choice.parser = options.multiline == "no" ? make_line_parser(choice.form) : make_multiline_parser(choice.form, options.multiline == "time");
+  const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
+  if (apparent != Format::lines)
+    choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
+                    ", but is read line by line (add ?format=" + std::string(name_of(apparent)) + ", or ?format=lines to silence this)";
+  return core::ok();
+}
 
 Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options, std::string_view path, bool resumes) {
   if (options.format == "auto") {
@@ -66,23 +91,8 @@ Result<ParserChoice> choose_parser(std::string_view head, More more, Format form
   ParserChoice choice{.form = TextForm::of(head, options.charset)};
   choice.data_begin = choice.form.start.mark_bytes;
   choice.cell_format = runtime::cell_format_of(options.cells);
-  const bool is_all_there = more == More::none || head.size() >= kHeadBytes;
-  if (is_table(format)) {
-    FLEXI_TRY(choose_table(choice, head, more, format, options));
-  } else if (format == Format::json) {
-    const bool has_value = head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
-    if (has_value || is_all_there) choice.parser = make_json_parser(choice.form, head, resumes);
-  } else {
-    // In logs and pipes, lone CRs usually redraw a progress line.
-    const bool has_feed = head.find('\n') != head.npos;
-    if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
-    if (!has_feed && !is_all_there && (options.follow || more == More::coming || choice.form.line_end != '\r')) return choice;
-    choice.parser = options.multiline == "no" ? make_line_parser(choice.form) : make_multiline_parser(choice.form, options.multiline == "time");
-    const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
-    if (apparent != Format::lines)
-      choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
-                      ", but is read line by line (add ?format=" + std::string(name_of(apparent)) + ", or ?format=lines to silence this)";
-  }
+  const auto& row = options.format == "auto" ? record_format_of_path(path) : record_format(options.format, format);
+  FLEXI_TRY(row.choose(choice, {.bytes = head, .more = more, .kind = row.kind, .options = options, .path = path, .resumes = resumes}));
   return choice;
 }
 

@@ -71,10 +71,27 @@ TEST(CsvParser, AnUnclosedQuoteSpoilsOneLine) {
     EXPECT_THAT(parse_all(std::string("id,name\n1,\"a\n") + later, Format::csv), ElementsAre(HasSubstr("!a quote is not closed"), R"({"id":"2","name":"b"})"));
 }
 
+TEST(CsvParser, AnUnclosedQuoteDoesNotDecideTheWidth) {
+  EXPECT_THAT(parse_all("1,\"a\n2,b\n", Format::csv, {.header = false}), ElementsAre(HasSubstr("!"), R"({"column 1":"2","column 2":"b"})"));
+}
+
 TEST(JsonParser, SplitsArraysAndSequences) {
   EXPECT_THAT(parse_all("[\n  {\n \"a\": \"] \\\"\" },\n 1.50, \"x\", [1, 2], nul, true]\n[7]", Format::json),
               ElementsAre(R"({"a":"] \""})", "1.50", "\"x\"", "[1, 2]", "!the value is not valid JSON", "true", "7"));
   EXPECT_THAT(parse_all(utf16(u"\uFEFF{\r\n\"ä\": [1]\r\n}{}", true), Format::json), ElementsAre(R"({"ä":[1]})", "{}"));
+}
+
+TEST(JsonParser, ALineCutAnywhereSpoilsOnlyItself) {
+  const std::string line = R"({"a": [1, {"b": "x\"y"}, [2]], "c": {"d": null}})";
+  for (std::size_t size = 1; size < line.size(); ++size)
+    for (const auto& text : {"{}\n" + line.substr(0, size) + "\n" + line + "\n{}\n", "[\n  {},\n  " + line.substr(0, size) + "\n  " + line + ",\n  {}\n]"})
+      EXPECT_THAT(parse_all(text, Format::json), ElementsAre("{}", HasSubstr("!"), line, "{}")) << text;
+}
+
+TEST(JsonParser, PartsOfAValueAreNotTakenForRecords) {
+  EXPECT_THAT(parse_all("{\"a\":[\n{},\n{}\n  ]\n  }\n{}", Format::json), ElementsAre(R"({"a":[{},{}]})", "{}"));
+  EXPECT_THAT(parse_all("{\"a\":[\n{},\n{},\n{", Format::json), ElementsAre(HasSubstr("!")));
+  EXPECT_THAT(parse_all("{\n  \"a\":\n    \"b\": 1\n  },\n  \"c\": 2\n}\n{}", Format::json), ElementsAre(HasSubstr("!"), "{}"));
 }
 
 TEST(CsvWriter, WritesWhatItReads) {

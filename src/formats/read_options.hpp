@@ -17,6 +17,7 @@ struct ReadOptions {
   bool header = true, quotes = true;
   std::int64_t skip = -1;  ///< negative: detected
   runtime::CellOptions cells{};
+  std::string escape{};
 
   void describe(runtime::OptionVisitor& v);
   /// @return invalid_argument

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -22,6 +24,11 @@ enum class More {
   none,
 };
 
+struct JoinedRecord {
+  std::string value{};
+  std::uint64_t line = 0;  ///< the line ends in its piece before it
+};
+
 /// The first piece of some text: a record, or something that is skipped. The views are valid until the next call.
 struct Parsed {
   std::size_t bytes = 0;        ///< 0: the text ends within the first record
@@ -29,6 +36,10 @@ struct Parsed {
   std::string_view value{};     ///< empty: there is no record in them
   std::string_view defect{};    ///< Origin::defect
   bool unterminated = false;    ///< it ends with the input, so more of it may follow
+  bool is_fatal = false;  ///< the defect makes the rest of the text unreadable too
+  /// Records before `value` whose lines interleave with it, so that no position lies between them.
+  std::span<const JoinedRecord> earlier{};
+  std::uint64_t line = 0;  ///< the line ends before `value`
 };
 
 /// Splits a text into records.
@@ -40,6 +51,8 @@ class RecordParser {
   virtual Parsed parse(std::string_view text, More more) = 0;
   /// Forgets the record that it was scanning.
   virtual void reset() = 0;
+  /// Passes over the record that it was scanning, which is too long. @return unterminated until its end; none: it ends with its line
+  virtual std::optional<Parsed> skip(std::string_view /*text*/) { return std::nullopt; }
   /// After the last piece. @return what the text still lacks; empty: nothing
   virtual std::string_view missing_end() const { return {}; }
 };

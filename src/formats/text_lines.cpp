@@ -23,11 +23,12 @@ TextForm TextForm::of(std::string_view head, std::string charset) {
     form.charset.clear();
   }
   const auto unit = form.unit_bytes();
-  std::size_t feeds = 0, lone_returns = 0;
+  std::size_t feeds = 0, lone_returns = 0, run = 0;
   for (std::size_t i = 0; i + unit <= head.size(); i += unit) {
     const auto c = form.unit_at(head, i);
     feeds += c == '\n';
-    lone_returns += c == '\r' && i + 2 * unit <= head.size() && form.unit_at(head, i + unit) != '\n';
+    if (c != '\r' && c != '\n') lone_returns += run;
+    run = c == '\r' ? run + 1 : 0;
   }
   if (lone_returns > feeds) form.line_end = '\r';
   return form;

@@ -48,6 +48,11 @@ void SourceReader::stop() {
 SourceStatus SourceReader::status() const {
   std::unique_lock lock(mutex_);
   auto status = status_;
+  if (!partial_failure_.empty() && status.reason.empty() && status.state != SourceStatus::State::ended) {
+    status.state = SourceStatus::State::failing;
+    status.reason = partial_failure_;
+    status.is_input_wrong = false;  // a copy must not end before the rest is read
+  }
   const auto checkpoint = committed_checkpoint_;
   lock.unlock();
   if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing) status.lag = lag;
@@ -288,6 +293,14 @@ void SourceReader::report_notice(std::string_view text) {
   else if (text.find("warning: ") != text.npos)
     environment_.log.warning("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
   else environment_.log.info("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
+}
+
+void SourceReader::report_partial_failure(std::string_view reason) {
+  std::lock_guard lock(mutex_);
+  if (reason == partial_failure_) return;
+  partial_failure_ = reason;
+  if (reason.empty()) environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
+  else environment_.log.warning("a source can't be read", {{"source", status_.source}, {"action", status_.action}, {"because", reason}});
 }
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {

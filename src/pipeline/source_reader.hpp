@@ -50,6 +50,7 @@ class SourceReader final : private core::Intake {
   void report_progress(std::uint64_t done, std::uint64_t total) override;
   void report_retained(std::uint64_t bytes) override;
   void report_notice(std::string_view text) override;
+  void report_partial_failure(std::string_view reason) override;
 
   core::Timestamp step();
   core::Result<void> load();
@@ -101,6 +102,7 @@ class SourceReader final : private core::Intake {
 
   mutable std::mutex mutex_;  ///< the next two members
   SourceStatus status_;
+  std::string partial_failure_;
   std::string committed_checkpoint_;
 
   const std::unique_ptr<Scheduler::Task> task_;

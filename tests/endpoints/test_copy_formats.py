@@ -260,3 +260,41 @@ def test_utf8_is_not_appended_to_a_table_in_another_encoding(tmp_path):
 @pytest.mark.parametrize("charset", ["utf-16le", "UTF-16BE", "utf-8"])
 def test_a_unicode_charset_may_be_named(tmp_path, charset):
     assert rows_of(tmp_path, "a.csv", "名前,id\n花子,1\n".encode(charset), f"?charset={charset}") == [{"名前": "花子", "id": "1"}]
+
+
+@pytest.mark.parametrize(
+    ("content", "option", "cells"),
+    [
+        ("1,5;2,5\n", "delimiter=;", ["1,5", "2,5"]),
+        ("Lee, Ann\t2,5\n", "delimiter=tab", ["Lee, Ann", "2,5"]),
+        (r'1,"say \"hi\" \\ \d"' + "\n", "escape=backslash", ["1", r'say "hi" \ \d']),
+        (r'1,"24\""' + "\n", "escape=backslash", ["1", '24"']),
+        (r'"C:\","C:\" drive' + "\n", "escape=none", ["C:\\", r'"C:\" drive']),
+    ],
+)
+def test_an_ambiguous_row_names_its_option(tmp_path, content, option, cells):
+    (tmp_path / "a.csv").write_text(content)
+    done = run_copy(tmp_path, "a.csv?header=no", "-", status=1)
+    assert done.stdout == b"" and f"?{option}" in done.said
+    assert [list(row.values()) for row in rows_of(tmp_path, "b.csv", content, f"?header=no&{option}")] == [cells]
+
+
+def test_cr_cr_lf_is_one_line_end(tmp_path):
+    assert rows_of(tmp_path, "a.csv", 'sep=;\r\r\nid;n\r\r\n1;a\r\r\n2;"b\r"\r\r\n') == [{"id": "1", "n": "a"}, {"id": "2", "n": "b\r"}]
+
+
+@pytest.mark.parametrize("header", ["n,id,x,y", '\ufeff"N","ID","x","y"', "n,id,x,z"])
+def test_reading_stops_at_a_reordered_header(tmp_path, header):
+    (tmp_path / "a.csv").write_text(f"id,n,x,y\n1,a,y,x\n{header}\nb,2,0,0\n")
+    for wanted in (["1"], []):
+        done = run_copy(tmp_path, "a.csv", "-", status=1)
+        assert [row["id"] for row in json_lines(done.stdout)] == wanted and "a.csv:3: the row is a header" in done.said
+
+
+def test_a_single_column_is_read_back(tmp_path):
+    rows = [{"v": text} for text in ("a;b;c", "d;e;f", "g;h;i", "j|k\tl")]
+    run_copy(tmp_path, "-", "a.csv", stdin="".join(json.dumps(row) + "\n" for row in rows).encode())
+    assert json_lines(run_copy(tmp_path, "a.csv", "-").stdout) == rows
+    (tmp_path / "unquoted.csv").write_text("v\na;b;c\nd;e;f\n")
+    assert "only one column, add ?delimiter=," in run_copy(tmp_path, "unquoted.csv", "-", "--peek").said
+    assert json_lines(run_copy(tmp_path, "unquoted.csv?delimiter=,", "-").stdout) == rows[:2]

@@ -4,6 +4,7 @@
 import gzip
 import os
 import shutil
+import signal
 import time
 
 import pytest
@@ -201,3 +202,50 @@ def test_a_log_that_is_deleted_and_starts_alike_loses_no_line(tmp_path):
         eventually(lambda: "again" in log.read(), "the new log")
         assert copy.stop() == 0, copy.said()
     assert log.read() == ["started", "started", "again"]
+
+
+@pytest.mark.parametrize(("count", "restarts"), [(2, True), (300, False)])
+def test_an_idle_file_gets_a_line_and_leaves(tmp_path, count, restarts):
+    log = Log(tmp_path)
+    for number in range(count):
+        log.written.append(f"first {number}")
+        (log.folder / f"{number}.log").write_text(f"first {number}\n")
+    if restarts:
+        eventually(lambda: time.time() > (log.folder / "1.log").stat().st_ctime + 0.1, "the files count as idle")
+        run_copy(tmp_path, "logs/*.log?follow=yes", "out", "--drain", "--data-dir", "data")
+    log.write()
+    with copying(tmp_path, "logs/*.log?follow=yes", "out") as copy:
+        log.wait()
+        copy.process.send_signal(signal.SIGSTOP)
+        for number, leave in enumerate([move_away, delete], count - 2):
+            log.path = log.folder / f"{number}.log"
+            log.write()
+            leave(log)
+        copy.process.send_signal(signal.SIGCONT)
+        log.wait()
+    assert sorted(log.read()) == sorted(log.written)
+
+
+@pytest.mark.parametrize(
+    ("rotate", "source"), [*((each, "app.log") for each in (rename, rename_with_date, compress, truncate, relink)), (rename, "*.log"), (truncate, "*.log")]
+)
+def test_between_two_plain_copies(tmp_path, rotate, source):
+    log = Log(tmp_path)
+    start(log, rotate)
+    for rotations in (0, 2, 1, 0):
+        for _ in range(rotations):
+            log.write()
+            rotate(log)
+        log.write()
+        said = run_copy(tmp_path, f"logs/{source}", "out").said
+        assert log.read() == log.written, said
+
+
+def test_a_plain_copy_warns_if_the_former_file_is_gone_and_does_not_read_its_output(tmp_path):
+    log = Log(tmp_path)
+    for _ in range(3):
+        log.write()
+        said = run_copy(tmp_path, "logs/app.log", "logs/app.log.gz").said
+        move_away(log)
+    assert "after line 3 is not read" in said
+    assert gzip.decompress((log.folder / "app.log.gz").read_bytes()).decode().splitlines() == log.written

@@ -131,6 +131,16 @@ def test_money_is_read_like_any_number(server, tmp_path, count):
     assert server.run(f"SELECT id, price::numeric::text FROM prices{count} ORDER BY id") == [(1, "1.50")] * count + [(2, "2.50")] * count
 
 
+def test_compact_dates_and_dollars_follow_the_options(server, tmp_path):
+    server.run("CREATE TABLE compact (day date, price money)")
+    (tmp_path / "a.csv").write_text("day;price\n030426;$1,50\n03042026;($1.234,50)\n20260403;-$2,5\n")
+    run_copy(tmp_path, "a.csv?dates=dmy&decimal=,", server.destination("compact"))
+    (tmp_path / "b.csv").write_text("day;price\n030426;1\n2026-04-03;$1,50\n")
+    said = run_copy(tmp_path, "b.csv", server.destination("compact"), status=1).said
+    assert "?dates=dmy" in said and "?decimal=," in said
+    assert server.run("SELECT day::text, price::numeric::text FROM compact") == [("2026-04-03", price) for price in ("1.50", "-1234.50", "-2.50")]
+
+
 def test_dates_in_arrays_and_ranges_are_not_guessed(server, tmp_path):
     server.run("CREATE TABLE periods (days date[], span tsrange)")
     rows = ["{03/04/2026};", ";[2026-04-03,5.6.2026)", "{2026-04-03,NULL};[2026-04-03 10:00:00.5,)"]

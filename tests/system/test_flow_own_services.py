@@ -38,6 +38,11 @@ LINES = {
     },
     '{"level":"INFO","fields":{"message":"tracing","n":1}}': {"data": "tracing", "severity": "info", "fields": {"message": "tracing", "n": 1}},
     r'msg="caf\u00e9 \ud83d\ude00" path="C:\users"': {"data": "café 😀", "fields": {"path": "C:\\users"}},
+    **{
+        line: {"name": "orders", "data": line}
+        for line in ["2026-04-03T15:30:00Z Connection refused: retry", "2026-04-03T15:30:00+00:00 disk full: /var", "Apr  3 15:30:00 Login failed: ada"]
+    },
+    "2026-04-03T15:30:00.5+00:00 debian kernel: oom": {"name": "kernel", "data": "oom", "fields": {"host": "debian"}},
     "tag=a tag=b": {"data": "tag=a tag=b", "fields": {"tag": "a", "tag#2": "b"}},
     '{"broken": ': {"data": '{"broken": '},
 }

@@ -173,6 +173,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
     const auto key = delivery.routing_key == address_.queue ? std::string_view() : delivery.routing_key;
     const auto stable_form = decoder_.stable_form_of(message, key);
     origin.stable_form = &stable_form;
+    origin.topic = delivery.routing_key;
     if (!intake_.add(decoder_.record_of(message, key), origin)) channel_.connection().pause_reading(true);
     tags_.push_back(delivery.tag);
     must_push_ = true;

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/file/file_names.hpp"
 
-#include <fnmatch.h>
-#include <glob.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 
+#include "connectors/file/path_pattern.hpp"
 #include "formats/file_format.hpp"
 
 namespace flexi::connectors::file {
@@ -32,18 +30,11 @@ std::vector<std::string> entries_of(const fs::path& folder, std::error_code& err
   return paths;
 }
 
-std::vector<std::string> matches_of(const std::string& pattern) {
-  glob_t found{};
-  std::vector<std::string> paths;
-  if (::glob(pattern.c_str(), GLOB_NOSORT, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-  ::globfree(&found);
-  return paths;
-}
-
-std::vector<ListedFile> regular_files(std::vector<std::string> paths) {
+std::vector<ListedFile> regular_files(std::vector<std::string> paths, std::string* problem = nullptr) {
   std::vector<ListedFile> files;
   for (auto& path : paths)
     if (auto status = status_of(path); status && status->is_regular) files.push_back({std::move(path), std::move(*status)});
+    else if (!status && problem) note_unreadable(path, errno, *problem);
   return files;
 }
 
@@ -60,17 +51,28 @@ bool names_several(const std::string& path) {
 }
 
 core::Result<std::vector<ListedFile>> list_files(const std::string& path) {
+  std::string problem;
+  auto files = list_readable_files(path, problem);
+  if (files && !problem.empty()) return core::not_found("includes " + problem);
+  return files;
+}
+
+core::Result<std::vector<ListedFile>> list_readable_files(const std::string& path, std::string& problem) {
   const auto status = status_of(path);
-  const std::string reason = status ? "" : std::strerror(errno);
+  const int reason = errno;
   if (status && !status->is_folder) return std::vector<ListedFile>{{path, *status}};
-  if (!status && path.find_first_of("*?[") == path.npos) return core::not_found("can't be read: " + reason);
+  if (!status && path.find_first_of("*?[") == path.npos) {
+    note_unreadable(path, reason, problem);
+    return core::not_found(std::string("can't be read: ") + std::strerror(reason));
+  }
   std::error_code error;
-  auto paths = status ? entries_of(path, error) : matches_of(path);
+  auto paths = status ? entries_of(path, error) : expand_pattern(path, problem);
+  if (error) note_unreadable(path, error.value(), problem);
   if (error) return core::not_found("can't be read: " + error.message());
   if (status) std::erase_if(paths, [](auto& each) { return file_name_of(each).starts_with('.'); });
   std::ranges::sort(paths, [](auto& a, auto& b) { return ::strverscmp(a.c_str(), b.c_str()) < 0; });
-  auto files = regular_files(std::move(paths));
-  if (!status && files.empty()) return core::not_found("no file matches this pattern");
+  auto files = regular_files(std::move(paths), &problem);
+  if (!status && files.empty() && problem.empty()) return core::not_found("no file matches this pattern");
   return files;
 }
 
@@ -79,7 +81,7 @@ bool would_read(const std::string& path, const std::string& file) {
   const auto source = real_path(path), target = real_path(file);
   if (!names_several(path)) return source == target || fs::equivalent(path, file, ignored);
   if (fs::is_directory(path, ignored)) return fs::equivalent(path, fs::path(target).parent_path(), ignored) && !file_name_of(target).starts_with('.');
-  return ::fnmatch(source.c_str(), target.c_str(), FNM_PATHNAME | FNM_PERIOD) == 0;
+  return matches_pattern(source, target);
 }
 
 std::string absolute_path(const std::string& path) {

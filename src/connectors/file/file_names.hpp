@@ -24,6 +24,8 @@ bool names_several(const std::string& path);
 /// The regular files that a path names, in natural order: "part-2" before "part-10". A folder's hidden files and subfolders are left out.
 /// @return not_found if there are none, unless the path is a folder
 core::Result<std::vector<ListedFile>> list_files(const std::string& path);
+/// The same, but leaves out what it may not examine. @param problem names the first such file or folder
+core::Result<std::vector<ListedFile>> list_readable_files(const std::string& path, std::string& problem);
 /// Whether a source with this path would read that file, also if it does not exist yet.
 bool would_read(const std::string& path, const std::string& file);
 

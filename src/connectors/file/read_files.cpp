@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/select.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "connectors/file/file_reading.hpp"
 #include "connectors/file/tracked_files.hpp"
@@ -22,11 +27,19 @@ constexpr std::chrono::milliseconds kClockTick{50};
 constexpr std::chrono::seconds kFileStallTime{5};
 /// A slow worker may write to a rotated file long after the rotation. A deleted file holds disk space while it is open.
 constexpr std::chrono::seconds kKeepOpen{3600}, kKeepDeletedOpen{60};
-constexpr std::size_t kMaxOpenFiles = 256, kMaxRotatedFiles = 64;
+constexpr std::size_t kMaxRotatedFiles = 64;
 /// A followed file up to this size is compared in full whenever it changes.
 constexpr std::int64_t kMaxComparedBytes = 4 << 20;
 
 std::chrono::nanoseconds idle_time(const FileStatus& status) { return std::chrono::system_clock::now() - status.changed; }
+
+/// Raises the process's limit. @return the descriptors below which followed files stay open, which leaves half of them to connections
+int descriptor_budget() {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  if (const rlimit raised{.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max}; ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
+  return static_cast<int>(std::min<rlim_t>(limit.rlim_cur, 1 << 20) / 2);
+}
 
 class FilesReader {
  public:
@@ -42,14 +55,21 @@ class FilesReader {
         if (!options_.follow || scanned.error().kind != core::ErrorKind::not_found) return scanned;
         if (first) intake_.report_notice(scanned.error().message + "; waiting for it");
       }
+      if (options_.follow) hold_files_open();
       const bool busy = read_round();
+      if (!options_.follow) forget_rotated_files();
       push();
+      if (!options_.follow && busy && !refused_) continue;
       if (!options_.follow) break;
       close_idle_files();
+      const auto failure = partial_failure();
+      intake_.report_partial_failure(failure);
       if (busy) continue;
+      if (!failure.empty() && intake_.is_draining()) return core::invalid_argument(failure);
       intake_.report_caught_up();
       intake_.sleep(kFilePollInterval);
     }
+    if (const auto& problem = files_.listing_problem(); !options_.follow && !problem.empty()) fail(core::not_found(problem));
     if (failure_ && !(refused_ || intake_.stopping())) return *failure_;
     return core::ok();
   }
@@ -64,13 +84,13 @@ class FilesReader {
       if (refused_ || intake_.stopping()) break;
       busy |= file.displaced_at.has_value() && intake_.sleep(kClockTick);
       if (!file.status || file.mark.identity.empty()) continue;
-      // While it is open, a log can be followed wherever rotation moves it.
-      if (options_.follow && !file.file && !files_.names_several() && open(file)) file.examined_stamp = 0;
       if (is_read(file)) continue;
       const auto result = options_.follow ? follow(file) : read_to_end(file);
       if (result) busy |= result.value();
       else refuse(file, result.error());
-      if (!options_.follow || open_count() > kMaxOpenFiles) close(file);
+      if (result) file.failure.clear();
+      if (!options_.follow || file.file.fd() >= descriptor_budget_) close(file);
+      if (!options_.follow && busy) break;  // a rotated copy comes first
       done_ += file.status->size;
     }
     return busy;
@@ -84,12 +104,57 @@ class FilesReader {
   void refuse(TrackedFile& file, const core::Error& error) {
     if (error.kind == core::ErrorKind::cancelled) return;
     file.close_reader();
-    const bool reported = std::exchange(file.examined_stamp, file.status->stamp()) != 0;
-    if (options_.follow ? !reported : failure_.has_value()) intake_.report_notice("warning: " + error.message);
-    else if (!options_.follow) failure_ = error;
+    // Invalid content is read again when it has changed, but a failed system call is repeated at the next scan.
+    file.examined_stamp = error.kind == core::ErrorKind::invalid_argument || !options_.follow ? file.status->stamp() : 1;
+    if (!options_.follow) fail(error);
+    else if (std::exchange(file.failure, error.message) != error.message) intake_.report_notice("warning: " + error.message);
+  }
+
+  void fail(const core::Error& error) {
+    if (failure_) intake_.report_notice("warning: " + error.message);
+    else failure_ = error;
+  }
+
+  std::string partial_failure() {
+    auto first = files_.listing_problem();
+    std::size_t others = 0;
+    for (const auto& file : files_.all()) {
+      if (file.failure.empty() || (file.path.empty() && !(file.mark.rotated && file.status && !file.status->is_deleted))) continue;
+      if (first.empty()) first = file.failure;
+      else ++others;
+    }
+    return others == 0 ? first : first + " (and " + std::to_string(others) + " more: see the log)";
+  }
+
+  /// While it is open, a file can be followed wherever it is moved.
+  void hold_files_open() {
+    for (auto& file : files_.all()) {
+      if (file.file || file.path.empty() || file.mark.identity.empty() || !open(file)) continue;
+      // Client libraries that call select() need the low descriptors.
+      if (descriptor_budget_ >= 2 * FD_SETSIZE)
+        if (OpenFile high(::fcntl(file.file.fd(), F_DUPFD_CLOEXEC, FD_SETSIZE)); high) file.file = std::move(high);
+      if (file.file.fd() < descriptor_budget_) continue;
+      close(file);
+      if (!std::exchange(warned_of_budget_, true))
+        intake_.report_notice("warning: " + path_ +
+                              ": not all files can be kept open, so one that is moved away or deleted may lose its last lines: raise ulimit -n");
+      return;
+    }
+  }
+
+  void forget_rotated_files() {
+    for (auto next = files_.all().begin(); next != files_.all().end();)
+      if (auto& file = *next++; file.mark.rotated && file.status && file.mark.stamp == file.status->stamp() && has_writer(file.file) != true)
+        files_.forget(file);
   }
 
   static std::string shown_path(const TrackedFile& file) { return file.path.empty() ? file.mark.name : file.path; }
+
+  /// Relative if the source's path is, also after a rotation.
+  std::string origin_of(const std::filesystem::path& path) const {
+    std::error_code ignored;
+    return path.is_absolute() && !path_.starts_with('/') ? path.lexically_proximate(std::filesystem::current_path(ignored)) : path.lexically_normal();
+  }
 
   static Result<void> open(TrackedFile& file) {
     if (file.file) return core::ok();
@@ -107,7 +172,7 @@ class FilesReader {
     const bool names_file = files_.names_several() || !core::fits_source_hop(path);
     auto reader =
         std::make_unique<RecordReader>(file.file, RecordReader::Context{intake_, options_, path, file.mark.file + " " + std::to_string(file.mark.begun),
-                                                                        names_file, [this] { return push(); }});
+                                                                        names_file, [this] { return push(); }, origin_of(path)});
     FLEXI_TRY(const bool unchanged, reader->resume(file.mark.position));
     if (unchanged) file.reader = std::move(reader);
     return unchanged;
@@ -122,6 +187,7 @@ class FilesReader {
   Result<bool> read_to_end(TrackedFile& file) {
     FLEXI_TRY(const bool unchanged, open_reader(file));
     if (!unchanged) {
+      if (files_.has_rotated_copy(file)) return displace(file);
       files_.restart(file);
       FLEXI_TRY(open_reader(file));
     }
@@ -134,10 +200,10 @@ class FilesReader {
       FLEXI_TRY(more, reader.fill());
     }
     if (more) return false;
-    const bool may_grow = !reader.input().is_compressed();
+    const bool may_grow = !reader.input().is_compressed() && (!file.mark.rotated || has_writer(file.file) == true);
     const auto last = !may_grow || !reader.has_unparsed() ? LastRecord::take : has_writer(file.file) == true ? LastRecord::leave : LastRecord::take_if_valid;
     FLEXI_TRY(reader.parse(More::none, last));
-    if (!refused_ && idle_time(*file.status) > kClockTick) file.mark.stamp = file.status->stamp();
+    if (!refused_ && (file.mark.rotated || idle_time(*file.status) > kClockTick)) file.mark.stamp = file.status->stamp();
     return false;
   }
 
@@ -191,6 +257,10 @@ class FilesReader {
   Result<void> finish_idle(TrackedFile& file) {
     auto& reader = *file.reader;
     const auto idle = idle_time(*file.status);
+    if (!reader.input().check_complete()) {
+      const bool is_cut = (idle > kFileStallTime || intake_.is_draining()) && has_writer(file.file) != true;
+      return is_cut ? reader.parse(More::none) : core::ok();
+    }
     if (reader.has_unparsed() && idle > kFileStallTime) {
       const bool has_ended = (file.mark.rotated || files_.names_several()) && has_writer(file.file) != true;
       FLEXI_TRY(reader.parse(has_ended ? More::none : More::stalled, file.mark.rotated ? LastRecord::take : LastRecord::take_if_valid));
@@ -205,17 +275,13 @@ class FilesReader {
     auto rotated = static_cast<std::size_t>(std::ranges::count_if(files, [](auto& file) { return file.mark.rotated; }));
     for (auto next = files.begin(); next != files.end();) {
       auto& file = *next++;
-      if (!file.file || !file.status || !is_read(file)) continue;
+      if (!file.file || !file.status || !is_read(file) || (!file.path.empty() && !file.mark.rotated)) continue;
       const bool is_surplus = file.mark.rotated && rotated > kMaxRotatedFiles;
       const bool is_idle = idle_time(*file.status) > (file.status->is_deleted ? kKeepDeletedOpen : kKeepOpen);
       if (!is_surplus && (!is_idle || has_writer(file.file) == true)) continue;
       if (file.mark.rotated) files_.forget(file), --rotated;
       else if (files_.names_several() || file.status->is_deleted) close(file);
     }
-  }
-
-  std::size_t open_count() {
-    return files_.all().size() <= kMaxOpenFiles ? 0 : static_cast<std::size_t>(std::ranges::count_if(files_.all(), [](auto& file) { return bool(file.file); }));
   }
 
   static void close(TrackedFile& file) {
@@ -234,6 +300,8 @@ class FilesReader {
   const ReadOptions& options_;
   core::Intake& intake_;
   TrackedFiles files_;
+  const int descriptor_budget_ = options_.follow ? descriptor_budget() : 0;
+  bool warned_of_budget_ = false;
   const core::Timestamp started_ = std::chrono::system_clock::now();
   std::optional<core::Error> failure_;
   std::int64_t done_ = 0, total_ = 0;

@@ -43,7 +43,7 @@ Result<void> read_stream(const std::string& path, const ReadOptions& options, co
   // With the default of 64 KiB, a pipe runs empty so often that batches stay small.
   ::fcntl(stream.fd(), F_SETPIPE_SZ, kPipeBytes);
   intake.report_connected();
-  RecordReader reader(stream, {intake, options, path, "", false, [&intake] { return intake.push(); }});
+  RecordReader reader(stream, {intake, options, path, "", false, [&intake] { return intake.push(); }, path == "-" ? "" : path});
   auto result = read_until_closed(reader, stream, options.follow && path != "-", intake);
   intake.push();
   return result;

@@ -8,7 +8,6 @@
 namespace flexi::connectors::file {
 
 using core::Result;
-using formats::Format;
 using formats::format_named;
 using formats::is_table;
 using formats::kHeadBytes;
@@ -69,6 +68,10 @@ Result<void> RecordReader::parse(More more, LastRecord last) {
     FLEXI_TRY(parse_records(complete ? more : More::coming, last));
   }
   if (!complete) return about(complete.error());
+  // Complete lines wait here only if an earlier one has left a bracket open.
+  if (more == More::stalled && format_ == formats::Format::json && !refused_ && !context_.partition.empty() && choice_.parser &&
+      buffer_.text().find('\n') != std::string_view::npos && has_writer(file_) != true)
+    return about(core::invalid_argument("the JSON value is not closed: complete or correct it"), buffer_.lines() + 1);
   if (more == More::none && !refused_ && choice_.parser && !choice_.parser->missing_end().empty())
     return about(core::invalid_argument(std::string(choice_.parser->missing_end()) + ": the file is incomplete"), buffer_.lines() + 1);
   return core::ok();
@@ -104,40 +107,45 @@ Result<void> RecordReader::parse_records(More more, LastRecord last) {
     const auto line = buffer_.lines() + 1;
     if (parsed.bytes == 0) {
       if (!too_long) break;
-      if (format_ == Format::json) return about(core::invalid_argument("a JSON value has more than 64 MiB"), line);
-      choice_.parser->reset();
       long_line_ = {buffer_.position(), std::string(text.substr(0, kKeptOfLongLine))};
       continue;
     }
+    if (parsed.is_fatal) return about(core::invalid_argument(std::string(parsed.defect)), line);
     if (parsed.unterminated && !parsed.value.empty() && last != LastRecord::take) {
       const std::string reason(last == LastRecord::leave ? "another process is still writing the file" : parsed.defect);
       if (!reason.empty()) return about(core::invalid_argument("the last line is incomplete, and is left until it has a line end: " + reason), line);
     }
     buffer_.consume(parsed.bytes, parsed.line_ends);
     if (parsed.unterminated && !context_.partition.empty()) buffer_.end_with_fragment(parsed.bytes);
-    const auto offset = std::exchange(record_begin_, buffer_.offset());
-    if (!parsed.value.empty()) add(parsed.value, parsed.defect, offset, line);
+    auto offset = std::exchange(record_begin_, buffer_.offset());
+    for (const auto& record : parsed.earlier) add(record.value, {}, offset++, line + record.line);
+    if (!parsed.value.empty() && !add(parsed.value, parsed.defect, offset, line + parsed.line)) push();
   }
   return core::ok();
 }
 
 Result<bool> RecordReader::skip_long_line(More more) {
   const auto text = buffer_.text();
-  const auto end = choice_.form.find_line_end(text, 0);
-  const auto line = buffer_.lines() + 1;
-  if (end == text.npos && more != More::none) {
-    buffer_.consume(text.size() - text.size() % choice_.form.unit_bytes(), 0);
-    if (buffer_.offset() - long_line_->position.offset <= kMaxSkippedBytes) return false;
-    return about(core::invalid_argument("the line has more than 64 MiB, which is the limit, and does not end within 512 MiB"), line);
+  auto skipped = choice_.parser->skip(text);
+  const auto problem = std::string(skipped ? "the value" : "the line") + " has more than 64 MiB, which is the limit";
+  if (!skipped) {
+    const auto end = choice_.form.find_line_end(text, 0);
+    skipped = {.bytes = std::min(end, text.size() - text.size() % choice_.form.unit_bytes()), .line_ends = end != text.npos, .unterminated = end == text.npos};
   }
-  buffer_.consume(std::min(end, text.size()), end != text.npos);
+  const auto line = long_line_->position.lines + 1;
+  buffer_.consume(skipped->unterminated && more == More::none ? text.size() : skipped->bytes, skipped->line_ends);
+  if (skipped->unterminated && more != More::none) {
+    if (buffer_.offset() - long_line_->position.offset <= kMaxSkippedBytes) return false;
+    return about(core::invalid_argument(problem + ", and does not end within 512 MiB"), line);
+  }
   const auto start = std::move(long_line_->start);
   long_line_.reset();
-  add(start, "the line has more than 64 MiB, which is the limit; only its start is kept", std::exchange(record_begin_, buffer_.offset()), line);
+  choice_.parser->reset();
+  if (!add(start, problem + "; only its start is kept", std::exchange(record_begin_, buffer_.offset()), line)) push();
   return true;
 }
 
-void RecordReader::add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line) {
+bool RecordReader::add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line) {
   const auto& partition = context_.partition;
   core::Origin origin{.partition = partition,
                       .sequence = partition.empty() ? 0 : static_cast<std::uint64_t>(offset),
@@ -145,10 +153,14 @@ void RecordReader::add(std::string_view value, std::string_view defect, std::int
                       .is_csv_row = is_table(format_),
                       .defect = defect};
   if (needs_dedup_keys_ && !partition.empty()) origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));
+  origin.file = context_.origin_file;
   headers_.clear();
   origin.cell_format = choice_.cell_format;
   const auto content = defect.empty() ? unwrap(value) : std::nullopt;
-  if (context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin)) return;
+  return context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin);
+}
+
+void RecordReader::push() {
   refused_ = !context_.push();
   needs_dedup_keys_ = context_.intake.needs_dedup_keys();
 }

@@ -23,6 +23,7 @@ class RecordReader {
     std::string partition;       ///< Origin::partition; empty: a stream, which has no positions
     bool names_file;             ///< in each record; otherwise errors take the name from the source's hop
     std::function<bool()> push;  ///< Intake::push() with a checkpoint that includes position()
+    std::string origin_file{};  ///< Origin::file
   };
   /// What becomes of a last record without a line end.
   enum class LastRecord { take, take_if_valid, leave };
@@ -52,7 +53,9 @@ class RecordReader {
   core::Result<void> parse_records(formats::More more, LastRecord last);
   /// @return whether its end was found
   core::Result<bool> skip_long_line(formats::More more);
-  void add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line);
+  void push();
+  /// @return as Intake::add()
+  bool add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line);
   void notice(std::string_view text) const;
   /// @param line 0: the error concerns the whole file
   core::Error about(core::Error error, std::uint64_t line = 0) const;

@@ -21,7 +21,7 @@ class FileSource final : public core::Source {
   FileSource(std::string path, std::string name, ReadOptions options) : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)) {}
 
   Result<void> run(core::Intake& intake) override {
-    while (options_.follow && path_ != "-" && intake.checkpoint().empty() && !status_of(path_) && !names_several(path_)) {
+    while (options_.follow && path_ != "-" && intake.checkpoint().empty() && !status_of(path_) && errno == ENOENT && !names_several(path_)) {
       if (!std::exchange(announced_, true)) intake.report_notice(path_ + ": can't be read: " + std::strerror(errno) + "; waiting for it");
       intake.report_caught_up();
       if (!intake.sleep(std::chrono::milliseconds(100))) return core::ok();  // it may turn out to be a pipe

@@ -8,6 +8,8 @@
 #include <set>
 #include <unordered_map>
 
+#include "connectors/file/journal.hpp"
+
 namespace flexi::connectors::file {
 
 using core::Result;
@@ -21,6 +23,11 @@ namespace {
 constexpr std::chrono::milliseconds kQuietTime{500}, kMaxSettleTime{2000}, kVacancyTime{500};
 /// The marks of files that have been removed, in case they return.
 constexpr std::size_t kMaxVanished = 1000;
+/// Each search lists a folder, so a run without `follow` that finds thousands of files replaced limits the product.
+constexpr std::size_t kMaxSearchedEntries = 1'000'000;
+
+/// The output of `copy app.log app.log.gz` has the name and the content of a rotated file.
+bool is_own_output(const std::string& path) { return status_of(journal_path(path)).has_value(); }
 
 bool is_quiet(const FileStatus& status, std::chrono::milliseconds time) { return std::chrono::abs(std::chrono::system_clock::now() - status.changed) > time; }
 std::string folder_of(const std::string& path) { return std::filesystem::path(path).parent_path().string(); }
@@ -42,7 +49,7 @@ TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake) 
   forgotten_until_ = saved.forgotten_until;
   for (auto& mark : saved.marks) {
     if (mark.name.empty()) mark.name = absolute_path(path_);
-    if (follow_ || !mark.rotated) files_.push_back({std::move(mark)});
+    files_.push_back({std::move(mark)});
   }
 }
 
@@ -54,7 +61,7 @@ std::string TrackedFiles::checkpoint() {
 
 Result<void> TrackedFiles::scan() {
   several_ = file::names_several(path_);
-  auto listed = list_files(path_);
+  auto listed = list_readable_files(path_, listing_problem_.erase());
   if (listed && listed.value().size() > kMaxFiles)
     return core::invalid_argument("names more than " + std::to_string(kMaxFiles) + " files: use a narrower pattern");
   auto unknown = match_by_identity(listed ? std::move(listed.value()) : std::vector<ListedFile>());
@@ -83,11 +90,11 @@ Result<void> TrackedFiles::scan() {
     bind(files_.back(), file, true);
   }
   // Lines may have been written to an empty log and rotated away between two scans.
-  for (auto file = files_.begin(); follow_ && !several_ && file != files_.end(); ++file)
+  for (auto file = files_.begin(); !several_ && file != files_.end(); ++file)
     if (!file->path.empty() && !file->mark.rotated && file->current_mark().position.offset == 0 && file->mark.since != core::Timestamp{})
       add_missed_rotations(file, file->mark, file->mark.since, file->mark.name);
   forget_vanished();
-  if (!follow_) files_.sort([](auto& a, auto& b) { return ::strverscmp(a.path.c_str(), b.path.c_str()) < 0; });
+  if (!follow_) files_.sort([](auto& a, auto& b) { return !b.mark.rotated && (a.mark.rotated || ::strverscmp(a.path.c_str(), b.path.c_str()) < 0); });
   if (!listed) return listed.error();
   return core::ok();
 }
@@ -96,7 +103,7 @@ std::vector<ListedFile> TrackedFiles::match_by_identity(std::vector<ListedFile> 
   std::unordered_map<std::string_view, TrackedFile*> by_identity;
   for (auto& file : files_) {
     file.path.clear();
-    file.status = file.file ? status_of(file.file) : std::nullopt;
+    if (!file.file) file.status.reset();
     by_identity.emplace(file.mark.identity, &file);
   }
   std::erase_if(listed, [&](const ListedFile& each) {
@@ -106,6 +113,8 @@ std::vector<ListedFile> TrackedFiles::match_by_identity(std::vector<ListedFile> 
     if (file.path.empty()) bind(file, each, !file.mark.rotated || !several_);
     return true;
   });
+  for (auto& file : files_)
+    if (file.file && file.path.empty()) file.status = status_of(file.file);
   return listed;
 }
 
@@ -138,16 +147,22 @@ void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
 bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* successor) {
   auto& file = *displaced;
   auto& mark = file.mark;
-  const bool was_followed_here = follow_ && (several_ || mark.name == absolute_path(path_));
   // Editors and rsync replace a file at once. A name that stays vacant will get a new log, even if that starts with the same line.
   if (!successor && follow_ && file.status && file.status->is_deleted && is_quiet(*file.status, kVacancyTime)) mark.rotated = true;
-  if (!successor && ((file.file && !mark.identity.empty()) || file.searched || !follow_)) return true;
+  if (!successor && ((file.file && !mark.identity.empty()) || file.searched || (!follow_ && !mark.rotated))) return true;
+  // A new export that extends the former one continues it, even if that was kept under a dated name.
+  if (!follow_ && successor && mark.position.offset > 0 && has_content_of(file, successor->path)) {
+    bind(file, *successor, true);
+    return false;
+  }
 
-  auto rotated = was_followed_here ? find_by_identity(file) : std::nullopt;
+  const bool searches = may_search(file);
+  auto rotated = searches ? find_by_identity(file) : std::nullopt;
+  if (rotated && !follow_ && !is_rotation_of(mark.name, rotated->path)) rotated.reset();
   const bool is_backup =
       rotated && folder_of(rotated->path) == folder_of(mark.name) && !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
   if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) return bind(file, *successor, true), false;
-  if (!rotated && was_followed_here) rotated = find_by_content(file);
+  if (!rotated && searches) rotated = find_by_content(file);
   if (successor && follow_ && (!rotated || is_backup) && !is_quiet(successor->status, kQuietTime)) {
     if (!file.displaced_at) file.displaced_at = std::chrono::steady_clock::now();
     if (std::chrono::steady_clock::now() - *file.displaced_at < kMaxSettleTime) return false;
@@ -172,6 +187,10 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
   return true;
 }
 
+bool TrackedFiles::may_search(const TrackedFile& file) {
+  return (several_ || file.mark.name == absolute_path(path_)) && (follow_ || file.mark.rotated || ++searches_ * files_.size() <= kMaxSearchedEntries);
+}
+
 std::optional<ListedFile> TrackedFiles::find_by_identity(const TrackedFile& file) const {
   if (file.mark.identity.empty() || (file.status && file.status->is_deleted)) return std::nullopt;
   for (const auto& near : {file.mark.name, file.mark.target})
@@ -186,7 +205,7 @@ std::optional<ListedFile> TrackedFiles::find_by_content(TrackedFile& file) const
   for (const auto& near : {file.mark.name, file.mark.target}) {
     const auto siblings = near.empty() ? std::vector<ListedFile>() : siblings_of(near);
     for (auto each = siblings.rbegin(); each != siblings.rend(); ++each)
-      if (is_rotation_of(near, each->path) && !is_tracked(*each) && has_content_of(file, each->path)) return *each;
+      if (is_rotation_of(near, each->path) && !is_tracked(*each) && !is_own_output(each->path) && has_content_of(file, each->path)) return *each;
   }
   return std::nullopt;
 }
@@ -195,7 +214,8 @@ void TrackedFiles::add_missed_rotations(Iterator before, const Mark& of, core::T
   for (const auto& sibling : siblings_of(of.name)) {
     const auto& [path, status] = sibling;
     if (status.modified < after || status.modified <= forgotten_until_ || !is_rotation_of(of.name, path) || !has_same_pattern(pattern, path)) continue;
-    if (is_tracked(sibling) || (several_ && would_read(path_, path))) continue;
+    if (is_tracked(sibling) || is_own_output(path) || (several_ && would_read(path_, path))) continue;
+    if (!follow_ && status.identity == identity_of(of.name)) continue;  // the link's current target
     const auto uncompressed = std::string(without_compression_extension(path));
     if (uncompressed != path && status_of(uncompressed)) continue;  // it is being compressed
     const auto is_its_copy = [&](TrackedFile& file) {
@@ -265,6 +285,9 @@ void TrackedFiles::restart(TrackedFile& file) {
   file.close_reader();
   if (file.mark.position.offset > 0)
     intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file; unchanged records are read again too");
+  if (file.mark.position.offset > 0)
+    intake_.report_notice(file.path + ": warning: its former content was not found in a rotated file, so anything added to that after line " +
+                          std::to_string(file.mark.position.lines) + " is not read");
   auto mark = new_mark(file.mark.name, *file.status);
   mark.begun = std::max(mark.begun, file.mark.begun + 1);
   mark.target = file.mark.target;

@@ -6,7 +6,7 @@
 // A mark belongs to content, not to a name or an inode. It is looked for in this order:
 //   1. in the file with its identity, under any name;
 //   2. in the file that now has its name, if that starts with the same bytes: an editor or rsync has replaced it;
-//   3. with `follow`, in a file that rotation has made of it, which is then read to its end before its successors.
+//   3. in a file that rotation has made of it, which is then read to its end before its successors.
 // Any other file is new. Whoever reads a file checks its content first, and clears Mark::identity if that has changed.
 
 #include <chrono>
@@ -29,6 +29,7 @@ struct TrackedFile {
   std::uint64_t examined_stamp = 0;  ///< of the file when it was last read to its end, or refused
   bool searched = false;             ///< it has vanished, and no rotated file has its content
   std::optional<std::chrono::steady_clock::time_point> displaced_at{};
+  std::string failure{};  ///< why a followed file cannot be read on
 
   /// The position is up to date afterwards.
   const Mark& current_mark();
@@ -47,6 +48,10 @@ class TrackedFiles {
   /// In the order in which they are to be read.
   std::list<TrackedFile>& all() { return files_; }
   bool names_several() const { return several_; }
+  /// Why the last scan may have missed files. Empty: it has not.
+  const std::string& listing_problem() const { return listing_problem_; }
+  /// Whether the content that the file had before it was overwritten is in a rotated file.
+  bool has_rotated_copy(TrackedFile& file) { return may_search(file) && find_by_content(file); }
   /// Treats the file's content as new.
   void restart(TrackedFile& file);
   void forget(TrackedFile& file);
@@ -60,6 +65,7 @@ class TrackedFiles {
   void match_rotated_copies(std::vector<ListedFile>& unknown);
   /// @param successor the file that has taken its name; null: none @return whether the successor is a new file that can be read now
   bool resolve_displaced(Iterator displaced, const ListedFile* successor);
+  bool may_search(const TrackedFile& file);
   std::optional<ListedFile> find_by_identity(const TrackedFile& file) const;
   std::optional<ListedFile> find_by_content(TrackedFile& file) const;
   /// Adds the files that were rotated after the given one and have never been seen.
@@ -75,6 +81,8 @@ class TrackedFiles {
   const bool follow_;
   core::Intake& intake_;
   bool several_ = false;
+  std::size_t searches_ = 0;
+  std::string listing_problem_;
   std::list<TrackedFile> files_;
   core::Timestamp forgotten_until_{};
 };

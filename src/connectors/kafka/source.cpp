@@ -126,7 +126,9 @@ class GroupMember {
     std::string dedup_key;
     if (needs_dedup_keys_) dedup_key = partition + " " + std::to_string(message.offset) + " " + std::to_string(rd_kafka_message_timestamp(&message, nullptr));
     ++added_;
-    return intake_.add(record_of(message, headers_), {.partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key});
+    return intake_
+        .add(record_of(message, headers_),
+             {.partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key, .topic = client_.address().topic});
   }
 
   Result<void> on_event(const rd_kafka_message_t& event) {

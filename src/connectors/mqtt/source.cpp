@@ -85,7 +85,7 @@ class Subscriber final : private Listener {
     record.value = std::string_view(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
     if (has_wildcards_ && !record.key) record.key = message.topic;
     unpushed_ = true;
-    if (!intake_.add(record, {})) push();
+    if (!intake_.add(record, {.topic = message.topic})) push();
   }
 
   /// Retained messages directly follow the SUBACK. Silence or a live message marks their end.

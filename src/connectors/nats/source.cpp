@@ -130,7 +130,7 @@ class NatsSource final : public core::Source {
       for (; next && next.value(); next = client.next({})) {
         const auto& frame = *next.value();
         if (!std::exchange(subscribed, true)) intake.report_connected();
-        if (frame.subscription == subscription && !intake.add(decoder.decode(frame), {})) break;
+        if (frame.subscription == subscription && !intake.add(decoder.decode(frame), {.topic = frame.subject})) break;
       }
       const auto alive = next ? client.keep_alive() : next.error();
       if (subscribed && next && !next.value()) intake.report_caught_up();

@@ -160,7 +160,7 @@ void StreamReader::add(const Frame& frame, const DeliveryInfo& delivery) {
   last_ = delivery;
   if (delivery.deliveries > 1) last_.stream_sequence = 0;
 
-  core::Origin origin{.partition = partition_, .sequence = delivery.stream_sequence};
+  core::Origin origin{.partition = partition_, .sequence = delivery.stream_sequence, .topic = frame.subject};
   if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(partition_).append(":").append(std::to_string(origin.sequence));
   batch_full_ = !intake_.add(decoder_.decode(frame), origin);
   append_publish(open_acks_, frame.reply, {}, {}, {});

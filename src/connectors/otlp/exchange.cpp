@@ -79,7 +79,7 @@ core::Result<std::string> Exchanges::decoded_body(Request& request) const {
   return core::invalid_argument("the body cannot be decompressed");
 }
 
-asio::awaitable<Answer> Exchanges::handle(Request& request) {
+asio::awaitable<Answer> Exchanges::handle(Request& request, std::string_view sender) {
   if (auto refusal = check_head(request)) co_return std::move(*refusal);
   // push() would block all connections.
   for (const auto until = std::chrono::steady_clock::now() + 2s; intake_.capacity() == 0 && !intake_.stopping() && std::chrono::steady_clock::now() < until;)
@@ -93,7 +93,7 @@ asio::awaitable<Answer> Exchanges::handle(Request& request) {
     // One batch, so that a request is stored in full or not at all. Only a limit of `copy` divides it.
     std::size_t count = 0;
     for (bool has_room = true; has_room && count < records.value().size(); ++count)
-      has_room = intake_.add({.value = records.value()[count]}, {}) || !intake_.stopping();
+      has_room = intake_.add({.value = records.value()[count]}, {.sender = sender}) || !intake_.stopping();
     if (count == 0) co_return Answer();
     if (!intake_.push() || count < records.value().size()) co_return Answer{503, "the flow is stopping: try again later"};
     added_ += count;

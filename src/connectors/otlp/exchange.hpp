@@ -44,7 +44,7 @@ class Exchanges {
   std::size_t max_body_bytes() const { return static_cast<std::size_t>(options_.max_body_bytes); }
   /// What can be refused before the body is read.
   std::optional<Answer> check_head(const Request& request) const;
-  boost::asio::awaitable<Answer> handle(Request& request);
+  boost::asio::awaitable<Answer> handle(Request& request, std::string_view sender);
   /// Waits briefly for the commits that requests wait for, and wakes them. @return whether any request was waiting
   bool await_commits();
 

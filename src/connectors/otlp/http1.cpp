@@ -35,7 +35,7 @@ class Http1Connection {
     }
     request.is_too_large = bool(error);
     request.body = std::move(parser.get().body());
-    const auto answer = co_await exchanges_.handle(request);
+    const auto answer = co_await exchanges_.handle(request, connection_.sender);
     const bool stays_open = parser.is_done() && parser.keep_alive();
     co_return co_await write(response_of(answer, request, stays_open)) && stays_open;
   }

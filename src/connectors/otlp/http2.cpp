@@ -108,7 +108,7 @@ class Http2Connection {
     const auto call = calls_.find(stream);
     if (call == calls_.end()) co_return;  // its client has cancelled it
     auto& [request, response] = call->second;
-    const auto answer = co_await exchanges_.handle(request);
+    const auto answer = co_await exchanges_.handle(request, connection_.sender);
     const auto status = std::to_string(answer.status);
     const nghttp2_data_provider provider{.source = {}, .read_callback = read_response};
     std::vector headers{header_of(":status", request.is_grpc() ? std::string_view("200") : status)};

@@ -194,8 +194,17 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
     if (number) return Cell(keep(std::move(number).value()));
     const bool has_currency = column.is_money() && text.find_first_not_of("0123456789.,+- ") != text.npos;
     if (!is_special_number(text) && !has_currency) return number.error();
+    // The server ignores each comma in an amount of dollars, so that $1,50 would be 150.
+    const auto begin = text.find_first_of("0123456789.,");
+    if (has_currency && begin != text.npos && text.find_first_not_of("0123456789.,+- $()") == text.npos) {
+      const auto digits = text.substr(begin, text.find_last_of("0123456789.,") + 1 - begin);
+      const auto amount = runtime::read_number(digits, options);
+      if (amount) return Cell(keep(std::string(text).replace(begin, digits.size(), amount.value())));
+      if (!runtime::read_number(digits, {.decimal = "."})) return amount.error();
+    }
   }
-  const bool is_iso_date = text.size() >= 10 && text[4] == '-' && text[7] == '-';
+  const bool is_iso_date =
+      (text.size() >= 10 && text[4] == '-' && text[7] == '-') || (!is_csv && options.dates.empty() && text.find_first_not_of("0123456789") >= 6);
   if (column.category == 'D' && !is_iso_date && (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {
     FLEXI_TRY(auto date, runtime::read_date(text, options));
     if (date) return Cell(keep(std::move(*date)));

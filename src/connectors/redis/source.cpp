@@ -241,7 +241,7 @@ class GroupReader {
   bool add(std::string_view id, Reply fields) {
     const auto dash = id.find('-');
     const auto time = parse_decimal(id.substr(0, dash)).value_or(0), counter = parse_decimal(id.substr(dash + 1)).value_or(0);
-    core::Origin origin{.partition = identity_, .sequence = time << kCounterBits | (counter & ((1U << kCounterBits) - 1))};
+    core::Origin origin{.partition = identity_, .sequence = time << kCounterBits | (counter & ((1U << kCounterBits) - 1)), .topic = stream_};
     // Ids chosen by the producer can use all 128 bits. Those that do not fit the sequence select a partition.
     if (const auto high_time = time >> (64 - kCounterBits), high_counter = counter >> kCounterBits; high_time != 0 || high_counter != 0)
       origin.partition = partition_.assign(identity_).append(":").append(std::to_string(high_time)).append("-").append(std::to_string(high_counter));
@@ -305,7 +305,7 @@ class RedisPeek final : public core::Source {
         FLEXI_TRY(const auto entry, session_.read(Clock::now() + kReplyTimeout));
         if (entry.size() < 3) continue;
         last = entry[1].text;
-        if (!intake.add(record_of(entry.subspan(3), field_, buffer), {})) intake.push(last);
+        if (!intake.add(record_of(entry.subspan(3), field_, buffer), {.topic = session_.server().stream})) intake.push(last);
       }
       intake.push(last);
     }

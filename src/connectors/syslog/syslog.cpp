@@ -8,6 +8,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstring>
+#include <map>
 
 #include "connectors/syslog/framing.hpp"
 #include "drivers/tcp/source_server.hpp"
@@ -79,36 +80,53 @@ class Receiver {
   }
 
   asio::awaitable<void> read_datagrams(asio::ip::udp::socket socket) {
-    std::string buffer(kReadBytes, '\0');
+    std::string buffer(kReadBytes, '\0'), sender;
+    asio::ip::udp::endpoint peer;
+    std::optional<asio::ip::address> last_peer;
     for (boost::system::error_code error; error != asio::error::operation_aborted;) {
-      const auto size = co_await socket.async_receive(asio::buffer(buffer), asio::redirect_error(asio::use_awaitable, error));
+      const auto size = co_await socket.async_receive_from(asio::buffer(buffer), peer, asio::redirect_error(asio::use_awaitable, error));
       now_ = std::chrono::system_clock::now();
-      if (!error) add({buffer.data(), size});
+      if (error) continue;
+      if (std::exchange(last_peer, peer.address()) != peer.address()) sender = drivers::tcp::sender_text(peer.address());
+      add({.text = {buffer.data(), size}}, sender);
     }
   }
 
   asio::awaitable<void> read_stream(SourceServer::Connection& connection) {
     std::string buffer(4096, '\0');
     std::size_t held = 0;
+    Framer framer;
     for (boost::system::error_code error; !error;) {
       held += co_await connection.stream.read_some(asio::buffer(buffer) + held, error);
       const bool was_full = held == buffer.size();
       std::string_view input(buffer.data(), held);
       now_ = std::chrono::system_clock::now();
-      while (const auto frame = take_frame(input, bool(error))) add(*frame);
+      while (const auto frame = framer.take(input, bool(error))) add(*frame, connection.sender);
       held = input.size();
       std::memmove(buffer.data(), input.data(), held);
       if (was_full && (buffer.size() < kReadBytes || held == buffer.size())) buffer.resize(2 * buffer.size());
     }
   }
 
-  void add(std::string_view frame) {
-    frame = frame.substr(0, frame.find_last_not_of(std::string_view("\r\n\0", 3)) + 1);
+  /// Each problem is reported at most once a minute.
+  void warn(std::string_view sender, std::string_view problem) {
+    auto& last = warned_at_[problem];
+    if (std::chrono::abs(now_ - last) < 1min) return;
+    last = now_;
+    intake_.report_notice("warning: " + address_.name + ": a message from " + std::string(sender) + " " + std::string(problem));
+  }
+
+  void add(const Frame& received, std::string_view sender) {
+    const auto frame = received.text.substr(0, received.text.find_last_not_of(std::string_view("\r\n\0", 3)) + 1);
     if (frame.empty() || !accepts_) return;
-    const auto line = parses_ ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_) : std::nullopt;
+    auto line = parses_ && !received.is_continuation ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_) : std::nullopt;
+    if (line && line->may_be_prose) line.reset();
+    if (received.is_cut) warn(sender, "is incomplete, because its connection was closed");
+    else if (received.is_continuation) warn(sender, "has more than 256 KiB, and is divided");
+    else if (parses_ && !line) warn(sender, "is not syslog, and is kept as text (if that is expected, add ?format=text)");
     if (line) line->append_json(json_.erase());
     const bool was_stopping = intake_.stopping();
-    if (intake_.add({.value = line ? json_ : frame}, {})) return;
+    if (intake_.add({.value = line ? json_ : frame}, {.sender = sender})) return;
     // The add itself stops the intake only at a limit. After a stop request, there is one more push.
     if (was_stopping) return;
     accepts_ = intake_.push() && !intake_.stopping();
@@ -130,6 +148,7 @@ class Receiver {
   int datagram_socket_ = -1;
   std::uint32_t drops_ = 0;
   core::Timestamp now_{};
+  std::map<std::string_view, core::Timestamp> warned_at_;
   std::string text_, json_;
   SourceServer server_;  ///< last, because its connections use the others
 };

@@ -75,17 +75,23 @@ Result<void> SourceServer::listen(Serve serve, std::string protocol) {
   return core::ok();
 }
 
+std::string sender_text(const asio::ip::address& address) {
+  return address.is_v6() && address.to_v6().is_v4_mapped() ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string() : address.to_string();
+}
+
 asio::awaitable<void> SourceServer::accept() {
   asio::steady_timer pause(context_);
   for (;;) {
     boost::system::error_code error;
     if (std::ssize(connections_) < address_.options.max_connections) {
-      auto socket = co_await acceptor_.async_accept(asio::redirect_error(asio::use_awaitable, error));
+      asio::ip::tcp::endpoint peer;
+      auto socket = co_await acceptor_.async_accept(peer, asio::redirect_error(asio::use_awaitable, error));
       if (error == asio::error::operation_aborted) co_return;
       if (!error) {
         socket.set_option(asio::socket_base::keep_alive(true), error);
         socket.set_option(asio::ip::tcp::no_delay(true), error);
-        tasks_.spawn(serve(connections_.insert(connections_.end(), Connection{runtime::net::Stream(std::move(socket))})));
+        tasks_.spawn(serve(connections_.insert(connections_.end(),
+                                               Connection{.stream = runtime::net::Stream(std::move(socket)), .sender = sender_text(peer.address())})));
         continue;
       }
     }

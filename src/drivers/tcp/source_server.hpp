@@ -34,6 +34,9 @@ struct ListenAddress {
 /// Whether a source with this address accepts connections from other machines without a client certificate.
 bool accepts_any_sender(const Endpoint& endpoint);
 
+/// For Origin::sender. An IPv4 peer of an IPv6 socket is written as IPv4.
+std::string sender_text(const boost::asio::ip::address& address);
+
 /// Serves the connections of a source that listens. They are coroutines on the source's thread, and run only within run().
 /// Lifetime/threads: the source's thread; the destructor closes all connections
 class SourceServer {
@@ -43,6 +46,7 @@ class SourceServer {
   struct Connection {
     runtime::net::Stream stream;
     Clock::time_point deadline = Clock::time_point::max();  ///< it is closed then
+    std::string sender{};  ///< sender_text() of the peer
   };
   /// Returns a coroutine, and must not be one with captures.
   using Serve = std::function<boost::asio::awaitable<void>(Connection&)>;

@@ -2,6 +2,7 @@
 #include "formats/logs/log_line.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "formats/logs/log_text.hpp"
 #include "formats/logs/syslog_line.hpp"
@@ -45,16 +46,56 @@ void write_member(runtime::JsonWriter& json, const JsonMember& member) {
   member.kind == Kind::string ? json.field(member.name, member.text) : json.key(member.name).raw(member.text);
 }
 
+/// As the formats docker and cri write it.
+bool is_container_record(std::span<const JsonMember> members) {
+  return members.size() >= 3 && members[0].name == "time" && members[1].name == "stream" && (members[1].text == "stdout" || members[1].text == "stderr") &&
+         members[2].name == "message" && members[2].kind == Kind::string;
+}
+
 }  // namespace
 
 LogLine LogLineParser::parse(std::string_view bytes, core::Timestamp now) {
   const auto text = as_log_text(bytes, escaped_);
-  if (runtime::trimmed(text).starts_with('{') && parser_.parse(text)) return line_of(text, parser_.members());
+  if (runtime::trimmed(text).starts_with('{') && parser_.parse(text))
+    return !is_message_parser_ && is_container_record(parser_.members()) ? container_line_of(text, now) : line_of(text, parser_.members());
   if (const auto syslog = SyslogLine::parse(text, now)) {
+    if (syslog->may_be_prose) return {.entry = {.name = "", .data = std::string(text)}, .time = syslog->time};
     syslog->append_json(json_.erase());
     if (parser_.parse(json_)) return line_of(text, parser_.members());
   }
   return logfmt_.parse(text, Logfmt::Mode::detect) ? line_of(text, logfmt_.pairs()) : LogLine{{"", std::string(text)}};
+}
+
+/// What the message says wins. The record's own value is then kept with the prefix "container_".
+LogLine LogLineParser::container_line_of(std::string_view text, core::Timestamp now) {
+  if (!message_parser_) message_parser_ = std::make_unique<LogLineParser>();
+  message_parser_->is_message_parser_ = true;
+  const auto outer = line_of(text, parser_.members());
+  auto line = message_parser_->parse(outer.entry.data, now);
+  runtime::JsonWriter json;
+  json.begin_object();
+  std::set<std::string_view> names;
+  if (!line.entry.fields.empty() && nested_parser_.parse(line.entry.fields))
+    for (const auto& member : nested_parser_.members()) {
+      write_member(json, member);
+      names.insert(member.name);
+    }
+  const auto inherit = [&json](std::string& own, const std::string& other, std::string_view field) {
+    if (own.empty()) own = other;
+    else if (!other.empty()) json.field(field, other);
+  };
+  inherit(line.entry.name, outer.entry.name, "container_service");
+  inherit(line.entry.severity, outer.entry.severity, "container_severity");
+  if (line.trace == core::TraceId{}) line.trace = outer.trace;
+  if (!line.time) line.time = outer.time;
+  else if (outer.time) json.field("container_time", parser_.members().front().text);
+  if (parser_.parse(outer.entry.fields))
+    for (auto member : parser_.members()) {
+      if (names.contains(member.name)) member.name = json_.assign("container_").append(member.name);
+      write_member(json, member);
+    }
+  line.entry.fields = json.end_object().take();
+  return line;
 }
 
 LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> members) {

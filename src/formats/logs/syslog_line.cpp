@@ -138,8 +138,20 @@ bool is_level_word(std::string_view word) {
   return word.starts_with('[') || std::ranges::any_of(kLevels, [&](auto level) { return std::ranges::equal(word, level, is_same); });
 }
 
+/// @param time as written. Applications rarely write the time of RFC 3164, and syslog daemons write an offset instead of Z
+bool may_be_prose(const SyslogLine& line, std::string_view time) {
+  constexpr std::string_view kTagsWithoutPid[] = {"kernel", "sudo", "su", "root", "rsyslogd", "systemd"};
+  const auto host = line.host;
+  if (!line.pid.empty() && line.pid.find_first_not_of("0123456789") == line.pid.npos) return false;
+  const bool is_word = host != "localhost" && host.find_first_of("0123456789.-") == host.npos;
+  if (is_word && host.size() > 1 && std::isupper(static_cast<unsigned char>(host[0])) && std::islower(static_cast<unsigned char>(host[1]))) return true;
+  if (time[3] == ' ' || std::ranges::count(kTagsWithoutPid, line.app) > 0) return false;
+  return is_word || host.find_first_of("/=") != host.npos || take_word(time).ends_with('Z');
+}
+
 /// Without a priority, only a line with a time, a host and a tag counts, or any application's log would.
 bool read_rfc3164(std::string_view text, core::Timestamp now, SyslogLine& line) {
+  const auto whole = text;
   auto rest = text;
   if (!(line.time = take_bsd_time(text, now)) && text.size() > 20 && text[4] == '-' && (line.time = parse_log_time(take_word(rest)))) text = rest;
   if (!take_tag(text, line) && line.time) {
@@ -147,6 +159,7 @@ bool read_rfc3164(std::string_view text, core::Timestamp now, SyslogLine& line) 
     take_tag(text, line);
   }
   line.message = text;
+  line.may_be_prose = line.priority < 0 && line.time && may_be_prose(line, whole);
   return line.priority >= 0 || (line.time && !line.host.empty() && !line.app.empty() && !is_level_word(line.host));
 }
 

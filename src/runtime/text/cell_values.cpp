@@ -72,6 +72,13 @@ std::string_view date_order(const std::array<std::string_view, 3>& parts, std::s
   return first > 12 || first == second ? "dmy" : second > 12 ? "mdy" : "";
 }
 
+/// "030426" or "03042026" with separators. Eight digits that do not end with a plausible year start with it, as in ISO 8601.
+std::string with_date_separators(std::string_view digits, std::string_view order) {
+  const auto last = number_of(digits.substr(4));
+  const std::size_t first = digits.size() == 8 && (order == "ymd" || last < 1300) ? 4 : 2;
+  return std::string(digits).insert(first + 2, "-").insert(first, "-");
+}
+
 }  // namespace
 
 void CellOptions::describe(OptionVisitor& v) {
@@ -110,6 +117,9 @@ Result<std::string> read_number(std::string_view cell, const CellOptions& option
 
 Result<std::optional<std::string>> read_date(std::string_view cell, const CellOptions& options) {
   auto rest = trimmed(cell);
+  auto time = rest;
+  if (const auto digits = take_digits(time); (digits.size() == 6 || digits.size() == 8) && (time.empty() || time.front() == ' ' || time.front() == 'T'))
+    return read_date(with_date_separators(digits, options.dates).append(time), options);
   std::array<std::string_view, 3> parts;
   for (auto& part : parts) {
     part = take_digits(rest);

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The file formats docker and cri."""
+
+import json
+import pathlib
+import random
+import re
+
+import pytest
+import running  # noqa: F401, I001  extends the import path
+from copying import json_lines, run_copy
+from flow_support import append, serve, until  # noqa: F401
+
+TIME = "2026-04-03T15:30:00.123456789Z"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/connectors/log.md"
+
+
+def docker(text, stream="stdout", last=True):
+    return json.dumps({"log": text + "\n" * last, "stream": stream, "time": TIME})
+
+
+def cri(text, stream="stdout", last=True):
+    return f"{TIME} {stream} {'F' if last else 'P'} {text}"
+
+
+def test_the_example_of_the_manual(serve, tmp_path):
+    example = re.search(r"## Container logs.*?```toml\n(.*?)```", MANUAL.read_text(), re.S)[1]
+    assert len(example.splitlines()) <= 10
+    files = {docker: tmp_path / "var/lib/docker/containers/1/1-json.log", cri: tmp_path / "var/log/pods/shop/app/0.log"}
+    for line, file in files.items():
+        file.parent.mkdir(parents=True)
+        append(file, [line("plain"), " ", line('{"msg":"jo', last=False), line("level=warn msg=slow stream=7", "stderr"), line('ined","level":"error","n":1}')])
+    server = serve(example.replace("/var/", "var/"))
+    until(lambda: len(server.get("/logs")) >= 6, "all are stored")
+    assert server.get("/dlq") == []
+    entries = sorted(server.get("/logs"), key=lambda entry: entry["data"])
+    wanted = [
+        ("joined", "error", {"n": 1, "stream": "stdout"}),
+        ("plain", None, {"stream": "stdout"}),
+        ("slow", "warn", {"stream": "7", "container_stream": "stderr"}),
+    ]
+    assert [(entry["data"], entry.get("severity"), entry["fields"]) for entry in entries] == [each for each in wanted for _ in files]
+    assert {entry["created_at"] for entry in entries} == {"2026-04-03T15:30:00.123456Z"}
+
+
+@pytest.mark.parametrize("line", [docker, cri])
+def test_interleaved_parts_are_joined_across_restarts(tmp_path, line):
+    generator, begun, wanted, written = random.Random(1), {}, [], []
+    while len(written) < 300 or begun:
+        stream, last = generator.choice(["stdout", "stderr"]), generator.random() < 0.5
+        text = f' "ä" {len(written)}' + ("" if last else generator.choice(" \r"))
+        written.append(line(text, stream, last))
+        begun[stream] = begun.get(stream, "") + text
+        if last:
+            wanted.append({"time": TIME, "stream": stream, "message": begun.pop(stream)})
+    data = "".join(each + "\n" for each in written).encode()
+    cuts = [0, *sorted(generator.sample(range(len(data)), 6)), len(data)]
+    for begin, end in zip(cuts, cuts[1:], strict=False):
+        with (tmp_path / "in").open("ab") as file:
+            file.write(data[begin:end])
+        run_copy(tmp_path, f"in?format={line.__name__}&follow=yes", "out", "--drain")
+    assert json_lines((tmp_path / "out").read_bytes()) == wanted
+
+
+def test_a_split_character_is_joined_and_an_unfinished_message_is_marked(tmp_path):
+    data = "".join(cri(text, last=False) + "\n" for text in "\xc3\xa4").encode("latin-1")
+    assert json_lines(run_copy(tmp_path, "file:-?format=cri", "-", stdin=data).stdout) == [{"time": TIME, "stream": "stdout", "message": "ä", "partial": True}]
