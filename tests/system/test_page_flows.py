@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page with flows: controls, search and tail, dead-letter groups and the map; and the search aids of the Log and Mail views."""
 
+import json
+
 import pytest
 from flow_support import REJECTED, action, append, expect_lines, make_webhook, serve, until  # noqa: F401
 from page_support import HOSTILE, Page, driver  # noqa: F401
@@ -117,3 +119,50 @@ def test_mails_are_searched_marked_as_read_and_deleted(serve, visit):
     press(page, "#mail-delete-all", times=2)
     until(lambda: page.text("mail-outcome") == "61 mails deleted.", "all are deleted")
     assert server.get("/mails") == []
+
+
+HOLD_NEXT_PREVIEW = """
+    const original = fetch;
+    window.fetch = async (url, options) => {
+      if (!String(url).endsWith("/flows/try")) return original(url, options);
+      window.fetch = original;
+      const text = await (await original(url, options)).text();
+      await new Promise((resolve) => window.release = resolve);
+      return {status: 200, text: () => text};
+    };"""
+
+
+def test_steps_are_previewed_while_one_types(serve, visit, tmp_path):
+    steps = ["split $.lines as $.line", "select $.line"]
+    server = serve(action(steps=steps, to=[{"name": "archive", "url": "file:out"}]))
+    sent = server.send({"lines": [1, 2]})
+    outputs = ['{"line":1}', '{"line":2}']
+    expect_lines(tmp_path / "out", outputs)
+    page = visit(server, "#/flows")
+    until(lambda: page.all('.flow-steps [data-label="orders@steps"]'), "the steps are between sources and destinations")
+    page.go(f"#/flows/messages/orders/{sent}")
+    press(page, ".message-outputs a")
+    until(lambda: page.fact("message", "Made from") == sent, "an output links its input")
+    press(page, ".message-link")
+    until(lambda: page.text("message-title") == sent, "the input opens")
+    press(page, "#message-preview")
+    until(lambda: page.texts(".preview-destination pre") == outputs, "the retained message is previewed")
+    assert page.values("#preview-steps") == ["\n".join(steps)]
+
+    page.type("preview-steps", "where true\n\nset $.a = '🚀' || 'open")
+    until(lambda: page.text("preview-error").startswith("Step 2, column 18"), "the error names its place")
+    assert (page.texts("#preview-error mark"), page.text("preview-results")) == (["'"], "")
+    press(page, "#preview-error button")
+    assert page.driver.execute_script("return document.activeElement.value.slice(document.activeElement.selectionStart)") == "'open"
+
+    press(page, "#preview-paste")
+    page.driver.execute_script(HOLD_NEXT_PREVIEW)
+    page.type("preview-payload", json.dumps({"text": HOSTILE}))
+    until(lambda: page.driver.execute_script("return Boolean(window.release)"), "an answer is held back")
+    page.type("preview-steps", "text $.text")
+    until(lambda: page.texts(".preview-destination pre") == [HOSTILE], "the pasted message is previewed")
+    page.driver.execute_script("release()")
+    assert page.text("preview-error") == "", "the stale answer is ignored"
+    page.check_harmless()
+    page.check_accessible()
+    expect_lines(tmp_path / "out", outputs)

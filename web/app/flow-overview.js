@@ -7,7 +7,7 @@ import { bytes, h, jointed, notify, time, whileVisible } from "./dom.js";
 import { replayDialog } from "./flow-replay.js";
 import { formDialog } from "./form-dialog.js";
 import { icon } from "./icons.js";
-import { perSecond } from "./system-map.js";
+import { isSteps, perSecond } from "./system-map.js";
 import { texts } from "./texts.js";
 
 const words = texts.flows;
@@ -120,11 +120,14 @@ function endpoint({ label, source, destination }, controls) {
  * @returns {Part}
  */
 function flowCard({ action }, controls) {
-  const [sources, destinations] = [words.sources, words.destinations].map((name) =>
+  const [sources, steps, destinations] = [words.sources, words.steps, words.destinations].map((name) =>
     h("ul", { className: "plain endpoints", "aria-label": `${name}: ${action}` })
   );
-  const [showSources, showDestinations] = [sources, destinations].map((list) => keyedList(list, ({ label }) => label, (row) => endpoint(row, controls)));
+  const [showSources, showSteps, showDestinations] = [sources, steps, destinations].map((list) =>
+    keyedList(list, ({ label }) => label, (row) => endpoint(row, controls))
+  );
   const callers = h("p", { className: "endpoint hint" }, words.callers);
+  const middle = h("div", { className: "flow-steps" }, steps, icon("arrow"));
   const full = h("span", { className: "pill", "data-tone": "bad" }, words.full);
   const refusing = h("span", { className: "pill", "data-tone": "warn" });
   const refused = h("p", { className: "notice slim refused" });
@@ -137,16 +140,19 @@ function flowCard({ action }, controls) {
       h("h2", {}, action),
       full,
       refusing,
+      h("a", { href: `#/flows/preview?${new URLSearchParams({ action })}`, "aria-label": `${words.preview.open}: ${action}` }, words.preview.open),
       h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
     ),
     refused,
-    h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), destinations),
+    h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), middle, destinations),
   );
   return {
     element,
     show(flow) {
       showSources(flow.sources);
-      showDestinations(flow.destinations);
+      showSteps(flow.destinations.filter(isSteps));
+      showDestinations(flow.destinations.filter((/** @type {Row} */ row) => !isSteps(row)));
+      middle.hidden = !steps.childElementCount;
       callers.hidden = flow.sources.length > 0;
       sources.hidden = !callers.hidden;
       full.hidden = !flow.full;

@@ -3,7 +3,7 @@
 
 import { administer } from "./api.js";
 import { debounce, h, notify, time, whileVisible } from "./dom.js";
-import { messageParts, statePill } from "./flow-message.js";
+import { anyAction, messageParts, statePill } from "./flow-message.js";
 import { replayDialog } from "./flow-replay.js";
 import { highlighted } from "./highlight.js";
 import { icon } from "./icons.js";
@@ -165,7 +165,8 @@ export function flowSearch(go, tell, failed) {
     split.classList.toggle("open", Boolean(id));
     detail.hidden = !id;
     if (!id) return;
-    const { ok, message, data } = await administer("GET", `/flows/messages/${encodeURIComponent(id)}?${new URLSearchParams({ action })}`);
+    const query = new URLSearchParams(action === anyAction ? {} : { action });
+    const { ok, message, data } = await administer("GET", `/flows/messages/${encodeURIComponent(id)}?${query}`);
     if (shown !== open) return;
     const title = h("h2", { id: "message-title", className: "mono", tabIndex: -1 }, id);
     const close = h("a", { className: "button bare small close", href: address([]), "aria-label": words.close, title: words.close }, icon("close"));

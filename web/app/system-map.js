@@ -40,14 +40,17 @@ const storeBox = ({ key, kind, names, address: where, well, why }) =>
 const endBox = (kind, { action, address: where, count, well, why }) =>
   box(`${kind} ${action} ${where}`, { well }, h("span", { className: "mono" }, ...jointed(where)), h("span", { className: "number hint" }, words[kind](count)), line(why, "why"));
 
+/** Whether a row of the destinations stands for its action's steps. */
+export const isSteps = (row) => /^[^@]+@steps$/.test(row.label);
+
 /** One action from left to right. Flows have rows of their own, so no arrow crosses another. */
 function flowRow(action, { sources, destinations }) {
   const boxes = (kind, rows) => rows.filter((row) => row.action === action).map((row) => endBox(kind, row));
   const from = boxes("taken", sources);
   return h("div", { className: "flow-row" },
     h("div", { className: "ends" }, ...(from.length ? from : [h("span", { className: "hint" }, texts.flows.callers)])), icon("arrow"),
-    box(`flow ${action}`, { className: "flow-node" }, h("strong", {}, action)), icon("arrow"),
-    h("div", { className: "ends" }, ...boxes("delivered", destinations)));
+    h("div", { className: "ends" }, box(`flow ${action}`, { className: "flow-node" }, h("strong", {}, action)), ...boxes("delivered", destinations.filter(isSteps))), icon("arrow"),
+    h("div", { className: "ends" }, ...boxes("delivered", destinations.filter((row) => !isSteps(row)))));
 }
 
 /** The transport `amqp` is the embedded queue unless RabbitMQ is configured. */

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Flows view: the overview at `#/flows`, and the message search at `#/flows/messages`.
+// The Flows view: the overview at `#/flows`, the message search at `#/flows/messages`, and the preview of steps at `#/flows/preview`.
 
 import { h, notify, viewHead } from "../dom.js";
 import { flowOverview } from "../flow-overview.js";
+import { flowPreview } from "../flow-preview.js";
 import { flowSearch } from "../flow-search.js";
 import { signInCard } from "../sign-in-card.js";
 import { texts } from "../texts.js";
@@ -14,13 +15,18 @@ const words = texts.flows;
  * @param {import("../flow-search.js").Address & {go: (address: string) => void}} address
  */
 export function mount(root, { go, ...first }) {
-  const links = [["#/flows", words.overview], ["#/flows/messages", words.messages]].map(([href, text]) => h("a", { className: "button ghost", href }, text));
+  const sections = [
+    { href: "#/flows", text: words.overview, make: () => flowOverview(tell, failed) },
+    { href: "#/flows/messages", text: words.messages, make: () => flowSearch(go, tell, failed) },
+    { href: "#/flows/preview", text: words.preview.title, make: () => flowPreview(go, failed) },
+  ];
+  const links = sections.map(({ href, text }) => h("a", { className: "button ghost", href }, text));
   const notice = h("p", { className: "notice slim", id: "flows-notice", role: "status", hidden: true });
   const result = h("p", { className: "notice slim", id: "flows-result", role: "status", hidden: true });
   const content = h("div");
   /** @type {{element: HTMLElement, update?: (address: import("../flow-search.js").Address) => void, leave: () => void} | undefined} */
   let part;
-  let searching = false;
+  let shown = 0;
 
   /** @param {string} text @param {string} [tone] */
   function tell(text, tone = "good") {
@@ -38,12 +44,13 @@ export function mount(root, { go, ...first }) {
 
   /** @param {import("../flow-search.js").Address} address */
   function update({ path: [section, ...path], query }) {
-    if (!part || searching !== (section === "messages")) {
-      searching = section === "messages";
+    const wanted = Math.max(0, sections.findIndex(({ href }) => href === `#/flows/${section}`));
+    if (!part || shown !== wanted) {
+      shown = wanted;
       part?.leave();
-      part = searching ? flowSearch(go, tell, failed) : flowOverview(tell, failed);
+      part = sections[shown].make();
       content.replaceChildren(part.element);
-      links.forEach((link, index) => link.setAttribute("aria-current", String(index === Number(searching))));
+      links.forEach((link, index) => link.setAttribute("aria-current", String(index === shown)));
       tell("");
     }
     part.update?.({ path, query });
