@@ -17,7 +17,7 @@ export const statePill = (state, text = words.states[state]) => h("span", { clas
 export const anyAction = "-";
 
 /** @param {string} id */
-const messageLink = (id) => h("a", { className: "mono message-link", href: `#/flows/messages/${anyAction}/${encodeURIComponent(id)}` }, id);
+const messageLink = (id) => h("a", { className: "message-link", href: `#/flows/messages/${anyAction}/${encodeURIComponent(id)}` }, id);
 
 /** @param {Record<string, any>} event */
 function eventRow({ event, at, attempt, error, status, duration_ms: took, response }) {

@@ -42,7 +42,7 @@ function recordItem({ payload, key, type, headers = [], state, target, reason })
     "li",
     {},
     state && h("p", { className: "hint" }, pill(words.states[state] ?? state, tones[state]), " ", reason),
-    typeof payload === "string" && state !== "filtered" ? textBlock(payload, { dir: "ltr" }) : "",
+    typeof payload === "string" ? textBlock(payload, { dir: "ltr" }) : "",
     named.childElementCount ? named : "",
   );
 }
@@ -66,6 +66,8 @@ export function inputParts({ input, steps = [], error, destinations = [] }, step
     stage("input", words.input, [input], 1, ""),
     ...passed.map((/** @type {Row} */ { step, records, count }, /** @type {number} */ index) => stage("step", `${index + 1}. ${step}`, records, count)),
     ...(error?.step ? [stage("step", `${error.step}. ${stepTexts[error.step - 1]}`, [], 0, pill(words.states.failed, "bad"))] : []),
-    ...destinations.map((/** @type {Row} */ { label, records }) => stage("destination", words.to(label), records)),
+    ...destinations.map((/** @type {Row} */ { label, records }) =>
+      stage("destination", words.to(label), records, records.length, records.length ? "" : undefined)
+    ),
   ];
 }
