@@ -40,7 +40,7 @@ target_sources(flexi_apps PRIVATE cli/add_access.cpp cli/add_keys.cpp config/acc
 target_sources(flexi_apps PRIVATE flows/address_template.cpp)
 
 target_sources(flexi_apps PRIVATE cli/add_try.cpp cli/try_input.cpp cli/try_report.cpp
-  flows/chained_actions.cpp flows/preview.cpp flows/read_source.cpp flows/step_settings.cpp)
+  flows/chained_actions.cpp flows/preview.cpp flows/read_source.cpp flows/step_settings.cpp copy/earlier_rows.cpp)
 
 add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps flexi_allocator)

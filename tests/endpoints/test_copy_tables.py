@@ -4,6 +4,7 @@
 import datetime
 import decimal
 import json
+import os
 import re
 
 import pytest
@@ -157,6 +158,29 @@ def test_the_summary_says_what_a_destination_already_had(server, tmp_path, kind)
     for name, said in (("a", "0 filtered)"), ("b", "1 already there")):
         (tmp_path / f"{name}.csv").write_text(f"id,value\n1,{name}\n")
         assert said in run_copy(tmp_path, f"{name}.csv?id=id", destination).said
+
+
+@pytest.mark.parametrize("steps", [[], ["--step", "set $.tax = number($.tax)"]], ids=["table", "steps"])
+def test_a_retry_uses_the_corrected_options_of_the_source(server, tmp_path, steps):
+    table = f"corrected{len(steps)}"
+    server.run(f"CREATE TABLE {table} (amount numeric, tax numeric)")
+    (tmp_path / "a.csv").write_text("amount;tax\n1.234;1,5\n")
+    run_copy(tmp_path, "a.csv?decimal=.", server.destination(table), *steps, status=1)
+    run_copy(tmp_path, "a.csv?decimal=,", server.destination(table), *steps, "--retry-failed")
+    assert server.run(f"SELECT amount::text, tax::text FROM {table}") == [("1234", "1.5")]
+
+
+def test_a_row_stored_without_a_format_is_judged_by_the_first_file(server, tmp_path):
+    """0.2.0 stored every row like this one of a file with commas."""
+    server.run("CREATE TABLE former (amount numeric)")
+    (tmp_path / "b.csv").write_text("amount,id\n1.234,1\n")
+    run_copy(tmp_path, "*.csv", server.destination("former"), status=1)
+    server.run("ALTER TABLE former ADD id int")
+    (tmp_path / "a.csv").write_text("amount;id\n2;2\n")
+    os.utime(tmp_path / "a.csv", (0, 0))
+    (tmp_path / "c.csv").write_text("amount,id\n3.456,3\n")
+    assert '"1.234" is ambiguous' in run_copy(tmp_path, "*.csv", server.destination("former"), "--retry-failed", status=1).said
+    assert server.run("SELECT amount::text FROM former ORDER BY id") == [("2",), ("3.456",)]
 
 
 def test_a_point_in_a_file_with_semicolons_is_not_guessed(server, tmp_path):

@@ -8,13 +8,11 @@
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "connectors/file/byte_input.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
-#include "formats/csv_layout.hpp"
+#include "connectors/file/open_file.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/text_file.hpp"
 
 namespace flexi::apps {
 
@@ -66,35 +64,6 @@ std::string plain_address_of(const std::string& text) {
   std::string address = "file:";
   for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
   return address + "?" + query;
-}
-
-/// Judged by the source's first file.
-bool may_have_decimal_commas(const Endpoint& source) {
-  namespace file = connectors::file;
-  const auto delimiter = option_of(source, "delimiter");
-  if (delimiter || source.path == "-") return delimiter == ";";
-  const auto files = file::list_files(runtime::expand_home(source.path));
-  if (!files || files.value().empty() || !files.value().front().status.is_regular) return false;
-  const auto& path = files.value().front().path;
-  const auto format = formats::format_named(option_of(source, "format").value_or(""), path);
-  const auto head = file::head_of(file::open_to_read(path));
-  if (!formats::is_table(format) || !head) return false;
-  const auto form = formats::TextForm::of(head.value(), option_of(source, "charset").value_or(""));
-  const auto layout =
-      formats::detect_layout(head.value(), head.value().size() < formats::kHeadBytes ? formats::More::none : formats::More::coming, form, format, {});
-  return layout && layout.value().may_have_decimal_commas();
-}
-
-/// How the source's cells are written concerns the table that converts them.
-std::string with_cell_options(std::string url, const Endpoint& source) {
-  const auto endpoint = Endpoint::parse(url);
-  if (source.scheme != "file" || !endpoint || !endpoint.value().scheme.starts_with("postgres")) return url;
-  for (const std::string_view name : {"dates", "decimal", "null"}) {
-    auto value = option_of(source, name);
-    if (!value && name == "decimal" && may_have_decimal_commas(source)) value = "strict";
-    if (value && !option_of(endpoint.value(), name)) url.append(url.find('?') == url.npos ? "?" : "&").append(name).append("=").append(percent_encoded(*value));
-  }
-  return url;
 }
 
 /// In `copy *.csv out.jsonl`, the shell turns all inputs but the first into destinations.
@@ -162,7 +131,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   auto& action = addresses.action;
   action.from.push_back({.url = address_of_argument(request.from)});
   FLEXI_TRY(const auto source, Endpoint::parse(addresses.from()));
-  for (const auto& text : request.to) action.to.push_back({.url = with_cell_options(address_of_argument(text), source)});
+  for (const auto& text : request.to) action.to.push_back({.url = address_of_argument(text)});
   action.steps = request.steps;
   action.when = request.when;
   action.shape = request.shape;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "apps/copy/copy_folder.hpp"
+#include "apps/copy/earlier_rows.hpp"
 #include "apps/copy/failed_messages.hpp"
 #include "apps/flows/called_services.hpp"
 #include "apps/flows/endpoints.hpp"
@@ -54,6 +55,10 @@ class CopyRun {
     }
     earlier_ = totals(flows_.pipeline().status());
     if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
+    if (earlier_.pending + earlier_.dead > 0 && addresses_.is_finite) {
+      FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses_.from()));
+      apply_current_cell_options(specs.front(), source);
+    }
     FLEXI_TRY(flows_.pipeline().configure(std::move(specs)));
     if (request_.retry_failed) {
       FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::replay));
