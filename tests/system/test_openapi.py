@@ -161,7 +161,8 @@ def test_other_methods_are_refused_with_the_documented_ones(http, path):
     response = http.request("PATCH", path.replace("{id}", "1").replace("{action}", "x"))
     assert response.status_code == 405
     allowed = {method.strip().lower() for method in response.headers["allow"].split(",")} - {"head", "options"}
-    assert allowed == {method for method in DOCUMENT["paths"][path] if method in METHODS}
+    opt_in = {"get"} if path == "/hooks/{action}" else set()  # test_flow_hooks.py has a hook with hook_get
+    assert allowed == {method for method in DOCUMENT["paths"][path] if method in METHODS} - opt_in
 
 
 def test_the_page_calls_documented_paths_only():

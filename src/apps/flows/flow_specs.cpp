@@ -222,8 +222,8 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto steps, make_steps(action, options));
     flow.destinations.push_back(std::move(steps));
   }
-  flow.needs_extended_entries =
-      !options.origin_names.empty() || std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
+  flow.needs_extended_entries = !options.origin_names.empty() || !options.hook_keep.empty() ||
+                                std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }
 
