@@ -9,8 +9,8 @@ namespace flexi::formats {
 
 void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("follow", follow, "Wait for more lines and new files, as tail -F does");
-  v.field("format", format, "How the text is split into messages; lines by default, and auto goes by each file's extension",
-          {.one_of = readable_format_names().c_str()});
+  static const auto format_help = readable_format_names() + " (by each file's extension); the default is lines";
+  v.field("format", format, format_help, {.one_of = readable_format_names().c_str()});
   v.field("charset", charset, "The encoding, such as windows-1252; UTF-8 and UTF-16 are detected");
   v.field("multiline", multiline,
           "Lines: no, or yes, which keeps a stack trace with the line before it, or time, which starts a message only at a line with a time of day",

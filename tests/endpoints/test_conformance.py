@@ -135,6 +135,18 @@ def test_comes_in(system, run, tmp_path):
     assert same(system, lines(out), bodies(messages))
 
 
+def test_a_record_has_its_origin(system, tmp_path):
+    url, out = source_of(system), tmp_path / "out.jsonl"
+    names = {"file": "file", "syslog": "sender", "otlp": "sender"} | dict.fromkeys(["kafka", "nats", "mqtt", "redis", "amqp"], "topic")
+    if not (name := names.get(url.partition(":")[0])):
+        pytest.skip("its records have no origin")
+    wanted = {"file": url.removeprefix("file://").partition("?")[0], "sender": "127.0.0.1", "topic": system.name}[name]
+    with copying(tmp_path, url, f"file://{out}", "--step", f"select origin('{name}') as origin") as flow:
+        system.put(system.name, [Message(b"{}", key=system.name.encode() if url.startswith("amqp") else b"")])
+        wait_for(lambda: lines(out), 1, flow)
+    assert json.loads(lines(out)[0]) == {"origin": wanted}
+
+
 @every_mode_in_soak
 def test_goes_out(system, run, tmp_path):
     url, messages = destination_of(system), numbered(300)
