@@ -6,6 +6,7 @@
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cstdlib>
@@ -20,6 +21,8 @@ std::uint16_t port = 0;
 extern "C" int bind(int fd, const sockaddr* address, socklen_t size) noexcept {
   static const auto real = reinterpret_cast<int (*)(int, const sockaddr*, socklen_t)>(::dlsym(RTLD_NEXT, "bind"));
   if (address->sa_family != AF_INET) return real(fd, address, size);
+  const int on = 1;
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // connections inherit it; without it, pipelined answers wait for a delayed ACK
   auto wanted = *reinterpret_cast<const sockaddr_in*>(address);
   wanted.sin_port = htons(port);
   return real(fd, reinterpret_cast<const sockaddr*>(&wanted), size);

@@ -11,6 +11,7 @@ namespace flexi::connectors::file {
 std::vector<std::string> RotationIndex::rotated_from(const std::string& path, core::Timestamp written_at) {
   constexpr std::chrono::milliseconds kFileClockTick{20};
   const auto folder = path.substr(0, path.rfind('/') + 1), name = path.substr(folder.size());
+  const std::lock_guard lock(mutex_);
   auto& listing = folders_[folder];
   if (listing.at < written_at + kFileClockTick) {
     listing = {.at = std::chrono::system_clock::now()};

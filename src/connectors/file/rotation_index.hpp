@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,7 +12,7 @@
 namespace flexi::connectors::file {
 
 /// Finds the rotated files of many outputs with one listing of each folder.
-/// Lifetime/threads: one thread
+/// Lifetime/threads: any thread, but clear() runs alone
 class RotationIndex {
  public:
   /// @param written_at when the output's journal last changed; an older listing is not used
@@ -23,6 +24,7 @@ class RotationIndex {
     core::Timestamp at{};
     std::set<std::string> names{};
   };
+  std::mutex mutex_;
   std::map<std::string, Listing> folders_;
 };
 

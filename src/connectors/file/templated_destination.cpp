@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <map>
+#include <mutex>
 
 #include "connectors/file/file_names.hpp"
 #include "runtime/folder_sync.hpp"
@@ -23,6 +24,7 @@ using core::Result;
 namespace {
 
 constexpr std::size_t kMaxOpenTargets = 32;
+constexpr std::size_t kConcurrentTargets = 16;  ///< concurrent syncs share the file system's commits
 constexpr std::size_t kMaxTargetNameBytes = 230;  ///< leaves room for the suffixes of the journal and of rotation
 constexpr std::chrono::seconds kLastTargetStart{3};
 
@@ -38,7 +40,8 @@ class TemplatedDestination final : public core::Destination {
     ++delivery_number_;
     for (const auto& outgoing : delivery.records)
       if (const auto found = open_.find(outgoing.target); found != open_.end()) found->second.last_delivery = delivery_number_;
-    auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart, std::bind_front(&TemplatedDestination::write, this));
+    auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart, std::bind_front(&TemplatedDestination::write, this),
+                                             kConcurrentTargets);
     rotations_.clear();
     return result;
   }
@@ -63,7 +66,7 @@ class TemplatedDestination final : public core::Destination {
   }
 
   Result<void> write(const std::string& target, const core::Delivery& part) {
-    const auto opened = open(target);
+    auto opened = take(target);
     if (!opened && opened.error().kind != core::ErrorKind::invalid_argument) return opened.error();
     if (!opened) {
       drivers::reject_unfinished(part.records, opened.error());
@@ -74,19 +77,25 @@ class TemplatedDestination final : public core::Destination {
     auto result = file.deliver(part);
     escaped_cells_ += file.escaped_cells() - escaped;
     skipped_records_ += file.skipped_records() - skipped;
+    put_back(target, std::move(opened).value());
     return result;
   }
 
   /// @return invalid_argument if this target can never be written
-  Result<core::Destination*> open(const std::string& target) {
+  Result<std::unique_ptr<core::Destination>> take(const std::string& target) {
+    const std::lock_guard lock(mutex_);  // also keeps others out of a new folder until it is synced
     const auto path = folder_ + target.substr(prefix_bytes_);
     FLEXI_TRY(const bool exists, check_path(path));
     FLEXI_TRY(exists ? core::ok() : create_folders(path));
-    if (const auto found = open_.find(target); found != open_.end()) return found->second.file.get();
-    FLEXI_TRY(auto file, make_target_file(path, options_, rotations_));
-    if (open_.size() == kMaxOpenTargets) open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
-    // It is closed before those that this delivery still needs.
-    return open_.emplace(target, Target{.file = std::move(file), .last_delivery = delivery_number_ - 1}).first->second.file.get();
+    if (auto node = open_.extract(target)) return std::move(node.mapped().file);
+    return make_target_file(path, options_, rotations_);
+  }
+
+  /// A file that is done is closed before those that this delivery still needs.
+  void put_back(const std::string& target, std::unique_ptr<core::Destination> file) {
+    const std::lock_guard lock(mutex_);
+    open_.emplace(target, Target{.file = std::move(file), .last_delivery = delivery_number_ - 1});
+    if (open_.size() > kMaxOpenTargets) open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
   }
 
   /// A symbolic link could lead out of the folder, or to another value's file. @return whether the file exists
@@ -117,7 +126,8 @@ class TemplatedDestination final : public core::Destination {
   const std::string folder_;
   const WriteOptions options_;
   RotationIndex rotations_;
-  std::map<std::string, Target, std::less<>> open_;
+  std::mutex mutex_;
+  std::map<std::string, Target, std::less<>> open_;  ///< without those that are being written
   std::uint64_t delivery_number_ = 0;
   std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 };

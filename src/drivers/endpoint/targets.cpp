@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/endpoint/targets.hpp"
 
+#include <algorithm>
+#include <atomic>
+#include <future>
 #include <unordered_map>
 #include <utility>
 
@@ -57,24 +60,35 @@ bool TargetPattern::overlaps(std::string_view glob, char separator) const {
 }
 
 core::Result<void> deliver_by_target(const core::Delivery& delivery, std::chrono::steady_clock::time_point last_start,
-                                     const std::function<core::Result<void>(const std::string&, const core::Delivery&)>& deliver) {
+                                     const std::function<core::Result<void>(const std::string&, const core::Delivery&)>& deliver, std::size_t concurrency) {
   std::vector<std::vector<core::Outgoing*>> groups;
   std::unordered_map<std::string_view, std::size_t> group_of;
   for (auto& outgoing : delivery.records) {
     const auto index = group_of.try_emplace(outgoing.target, groups.size()).first->second;
     (index == groups.size() ? groups.emplace_back() : groups[index]).push_back(&outgoing);
   }
-  std::vector<core::Outgoing> records;
-  for (const auto& group : groups) {
-    records.clear();
-    for (auto* outgoing : group) records.push_back(std::move(*outgoing));
-    auto part = delivery;
-    part.records = records;
-    auto result = deliver(std::string(records.front().target), part);
-    for (std::size_t i = 0; i < group.size(); ++i) *group[i] = std::move(records[i]);
-    if (!result || std::chrono::steady_clock::now() > last_start) return result;
-  }
-  return core::ok();
+  std::atomic<std::size_t> next = 0;
+  const auto work = [&] {
+    core::Result<void> result = core::ok();
+    std::vector<core::Outgoing> records;
+    for (auto index = next++; index < groups.size(); index = next++) {
+      const auto& group = groups[index];
+      records.clear();
+      for (auto* outgoing : group) records.push_back(std::move(*outgoing));
+      auto part = delivery;
+      part.records = records;
+      result = deliver(std::string(records.front().target), part);
+      for (std::size_t i = 0; i < group.size(); ++i) *group[i] = std::move(records[i]);
+      if (!result || std::chrono::steady_clock::now() > last_start) next = groups.size();
+    }
+    return result;
+  };
+  std::vector<std::future<core::Result<void>>> others;
+  while (others.size() + 1 < std::min(concurrency, groups.size())) others.push_back(std::async(std::launch::async, work));
+  auto result = work();
+  for (auto& other : others)
+    if (auto outcome = other.get(); result) result = std::move(outcome);
+  return result;
 }
 
 void reject_unfinished(std::span<core::Outgoing> records, const core::Error& error) {

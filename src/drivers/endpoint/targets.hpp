@@ -44,8 +44,10 @@ struct TemplateSupport {
 
 /// Calls `deliver` with the records of each target, in their order, beginning with the target of the oldest. Stops at an error, and
 /// begins no further target after `last_start`.
+/// @param concurrency how many threads may call it at once
 core::Result<void> deliver_by_target(const core::Delivery& delivery, std::chrono::steady_clock::time_point last_start,
-                                     const std::function<core::Result<void>(const std::string& target, const core::Delivery& part)>& deliver);
+                                     const std::function<core::Result<void>(const std::string& target, const core::Delivery& part)>& deliver,
+                                     std::size_t concurrency = 1);
 
 /// For a target that cannot be written, although others can.
 void reject_unfinished(std::span<core::Outgoing> records, const core::Error& error);
