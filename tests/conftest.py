@@ -120,9 +120,9 @@ def rabbitmq(tmp_path_factory):
 
 
 @pytest.fixture
-def vhost(rabbitmq):
+def vhost(rabbitmq, request):
     """A vhost of this test's own; `vhost.url`, `vhost.name`, `vhost.listed("queues", "name")`."""
-    own = Vhost(rabbitmq, "test-" + uuid.uuid4().hex)
+    own = request.node.flexi_vhost = Vhost(rabbitmq, "test-" + uuid.uuid4().hex)
     yield own
     rabbitmq.delete_vhost(own.name)
 

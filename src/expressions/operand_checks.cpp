@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The functions that the rewriter inserts. The last argument of each is the text of its operand.
 
+#include <cmath>
 #include <limits>
-#include <tuple>
 
 #include "expressions/functions.hpp"
 
@@ -57,12 +57,18 @@ Result<Value> require_scalar(const Call& call) {
   return operand_error(call, " is " + describe(value) + " (count elements with json_array_length())");
 }
 
+enum class Division { quotient, remainder };
+
+template <Division wanted>
 Result<Value> divide(const Call& call) {
   FLEXI_TRY(const auto left, to_number(call.arguments[0], call.document));
   FLEXI_TRY(const auto right, to_number(call.arguments[1], call.document));
   if (right.to_double() == 0) return operand_error(call, " divides by zero (for null instead, divide by nullif(…, 0))");
   const auto dividend = left.to_integer(), divisor = right.to_integer();
-  const bool is_whole = dividend && divisor && *dividend != std::numeric_limits<std::int64_t>::min() && *dividend % *divisor == 0;
+  const bool are_integers = dividend && divisor && *dividend != std::numeric_limits<std::int64_t>::min();
+  if (wanted == Division::remainder)
+    return are_integers ? Value::integer(*dividend % *divisor, call.arena()) : Value::real(std::fmod(left.to_double(), right.to_double()), call.arena());
+  const bool is_whole = are_integers && *dividend % *divisor == 0;
   return is_whole ? Value::integer(*dividend / *divisor, call.arena()) : Value::real(left.to_double() / right.to_double(), call.arena());
 }
 
@@ -100,6 +106,12 @@ Result<Value> sign_of(const Call& call) {
   return sign ? Value::integer(*sign, call.arena()) : Value();
 }
 
+template <class Precedes>
+Result<Value> choose(const Call& call) {
+  FLEXI_TRY(const auto sign, compare(call, 1, Comparison::order));
+  return sign ? call.arguments[Precedes()(0, *sign) ? 1 : 0] : Value();
+}
+
 Result<Value> is_distinct(const Call& call) {
   FLEXI_TRY(const auto sign, compare(call, 1, Comparison::equality));
   return Value::boolean(sign ? *sign != 0 : !(call.arguments[0].is_null() && call.arguments[1].is_null()));
@@ -132,7 +144,10 @@ constexpr Function kChecks[] = {
     {"_text(value, name)", require_text, kValues},
     {"_truth(value, name)", require_truth, kValues},
     {"_scalar(value, name)", require_scalar, kValues},
-    {"_divide(left, right, name)", divide, kValues},
+    {"_divide(left, right, name)", divide<Division::quotient>, kValues},
+    {"_remainder(left, right, name)", divide<Division::remainder>, kValues},
+    {"_min(left, right, name)", choose<std::less<>>, kValues},
+    {"_max(left, right, name)", choose<std::greater<>>, kValues},
     {"_order(left, right, name)", sign_of<Comparison::order>, kValues},
     {"_difference(left, right, name)", sign_of<Comparison::equality>, kValues},
     {"_distinct(left, right, name)", is_distinct, kNullable},

@@ -216,11 +216,18 @@ class Rewriter {
       wrap(arguments[i], i > 0 && i <= formatted.size() ? formatted[i - 1] : argument_check(name, i));
       check_constant(name, i, arguments[i]);
     }
-    if (name.is_any({"min", "max"})) unify(arguments);
+    if (name.is("nullif") && arguments.size() == 2 && arguments[1].type == Type::number) unify(arguments);
+    if (name.is_any({"min", "max"}) && arguments.size() > 1) extremum(first, arguments);
     if (is_date_function(name)) wrap(since(first, Type::unknown), "_date_result");
     while (accept("filter") || accept("over"))
       if (take().is("(")) sequence();
     return name.is("exists") ? Type::boolean : Type::unknown;
+  }
+
+  /// max(a, b, c) becomes _max(_max(a, b), c).
+  void extremum(std::size_t name, std::span<const Operand> arguments) {
+    sql_[name].clear();
+    for (const auto& argument : arguments.subspan(1)) wrap({.first = arguments.front().first, .last = argument.last}, "_" + tokens_[name].value);
   }
 
   const Token* constant(const Operand& operand) const {
@@ -255,9 +262,9 @@ class Rewriter {
     const auto type = precedence <= Precedence::logical_and ? Type::boolean : Type::number;
     require(left, type);
     require(right, type);
-    if (symbol.is("/")) {
+    if (symbol.is_any({"/", "%"})) {
       sql_[at] = ",";
-      wrap(since(left.first, type), "_divide");
+      wrap(since(left.first, type), symbol.is("/") ? "_divide" : "_remainder");
     }
     return type;
   }

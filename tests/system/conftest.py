@@ -21,6 +21,10 @@ def pytest_runtest_makereport(item, call):
     if report.when == "call" and report.failed:
         for instance in getattr(item, "flexi_instances", []):
             report.sections.append((f"log of {instance.url}", instance.log()))
+        if vhost := getattr(item, "flexi_vhost", None):
+            with contextlib.suppress(Exception):  # an error here would end the whole run
+                queues = vhost.listed("queues", "name", "consumers", "messages_ready", "messages_unacknowledged")
+                report.sections.append(("queues of RabbitMQ", "\n".join(map(str, queues))))
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -185,7 +185,8 @@ bool replace_large_numbers(std::span<char> json) {
         if (text[at] == '\\') ++at;
     } else if (is_digit(text[at]) || text[at] == '-') {
       const auto size = std::max<std::size_t>(number_size(text.substr(at)), 1);
-      if (size > kStandIn.size() && !fits_machine(text.substr(at, size))) {
+      const bool starts_value = at == 0 || std::string_view("[:, \t\r\n").find(text[at - 1]) != text.npos;  // not in 1-99999999999999999999
+      if (starts_value && size > kStandIn.size() && !fits_machine(text.substr(at, size))) {
         std::fill_n(std::copy(kStandIn.begin(), kStandIn.end(), json.data() + at), size - kStandIn.size(), ' ');
         found = true;
       }
