@@ -95,8 +95,8 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   FLEXI_TRY(auto journal_lock, lock_journal({}));
   FLEXI_TRY(const auto others, supervisor ? supervisor->other_processes() : OtherProcesses());
   if (const auto newer = std::ranges::find_if(wanted, &FlowSpec::needs_extended_entries); newer != wanted.end() && !environment.journal.has_extended_entries())
-    return core::conflict(newer->action +
-                          " uses steps, origin() or action:, which release 0.2 cannot read: first upgrade all processes that share the journal");
+    return core::conflict(newer->action + " uses steps, origin(), hook_keep or action:, which need the new format of the journal: first upgrade all "
+                                          "processes that share it (docs/deployment/cluster.md)");
   FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices, others));
   if (supervisor) {
     FLEXI_TRY(supervisor->prepare(plan));

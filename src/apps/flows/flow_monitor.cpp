@@ -57,7 +57,8 @@ void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Min
   const bool is_first = std::exchange(counters.seen_at, second.at) == Timestamp{};
   if (is_first && !row.is_remote) counters.finished.add(second.at - kInterval, 0);
   const auto delivered = counters.finished.add(second.at, static_cast<std::int64_t>(row.delivered));
-  second.accepted = std::max(second.accepted, counters.accepted.add(second.at, row.counts.accepted));
+  const auto accepted = counters.accepted.add(second.at, row.counts.accepted);
+  second.accepted = row.is_steps && !row.parked ? accepted : std::max(second.accepted, accepted);
   if (!row.is_steps) second.delivered += delivered;
   second.dead_lettered += counters.dead.add(second.at, row.counts.dead);
   second.backlog = std::max(second.backlog, row.counts.pending);
@@ -76,7 +77,8 @@ void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Min
 }
 
 void FlowMonitor::sample() {
-  const auto status = status_();
+  auto status = status_();
+  std::ranges::stable_sort(status.destinations, {}, &pipeline::DestinationStatus::is_steps);  // their count of inputs replaces that of the outputs
   const auto now = std::chrono::system_clock::now();
   std::lock_guard lock(mutex_);
   std::map<std::string, Minute> seconds;
