@@ -18,6 +18,12 @@ namespace {
 
 bool is_json_space(unsigned c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 
+/// Within a string. It stops at the last byte at the latest.
+std::size_t skip_plain_characters(std::string_view text, std::size_t at) {
+  while (at + 1 < text.size() && text[at] != '"' && text[at] != '\\' && static_cast<unsigned char>(text[at]) >= ' ') ++at;
+  return at;
+}
+
 class JsonParser final : public RecordParser {
  public:
   JsonParser(TextForm form, std::string_view head, bool resumes) : form_(std::move(form)), unit_(form_.unit_bytes()) {
@@ -102,6 +108,7 @@ class JsonParser final : public RecordParser {
   bool scan(std::string_view text) {
     auto& s = scan_;
     while (s.position + unit_ <= text.size()) {
+      if (s.in_string && !s.escaped && unit_ == 1) s.position = skip_plain_characters(text, s.position);
       const auto c = form_.unit_at(text, s.position);
       const bool ends_line = c == static_cast<unsigned>(form_.line_end);
       bool ends_value = false;
