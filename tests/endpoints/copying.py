@@ -57,9 +57,10 @@ class Copy:
         return self.log.read_text()
 
 
-def copying(folder, source, *destinations, settings=None, binary=BINARY, steps=()):
+def copying(folder, source, *destinations, settings=None, binary=BINARY, steps=(), shape=""):
     """Runs it until the block ends, however that ends."""
-    return contextlib.closing(Copy(folder, source, *destinations, *(f"--step={step}" for step in steps), settings=settings, binary=binary))
+    flags = [f"--step={step}" for step in steps] + ([f"--shape={shape}"] if shape else [])
+    return contextlib.closing(Copy(folder, source, *destinations, *flags, settings=settings, binary=binary))
 
 
 def append_lines(file, bodies):
@@ -79,6 +80,7 @@ def kill_behind_a_delivery(folder, destination, bodies, run=copying):
 
     This happens twice: at the first delivery, when no cursor has been saved yet, and after committed deliveries."""
     source, failure = folder / "in.jsonl", "delivery progress cannot be saved"
+    of_destination = "NEW.cursor NOT IN (SELECT id FROM journal_cursors WHERE instr(identity, CAST('@steps' AS BLOB)))"
 
     def run_to_the_end():
         with run(folder, f"file://{source}", destination) as flow:
@@ -88,7 +90,7 @@ def kill_behind_a_delivery(folder, destination, bodies, run=copying):
     source.touch()
     failures = run_to_the_end()  # creates the database
     for part in (bodies[: len(bodies) // 3], bodies[len(bodies) // 3 :]):
-        execute_sql(folder, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END")
+        execute_sql(folder, f"CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries WHEN {of_destination} BEGIN SELECT raise(ABORT, 'stuck'); END")
         append_lines(source, part)
         with run(folder, f"file://{source}", destination) as flow:
             eventually(lambda flow=flow, before=failures: flow.said().count(failure) > before, "the commit of a delivery fails")

@@ -70,8 +70,8 @@ def run(request):
     action = f"FLEXI_ACTIONS_FLOW{uuid.uuid4().hex[:8].upper()}"  # unique, because consumer groups are named after it
     log_files = {}
 
-    def serve(folder, source, destination, settings=None, steps=()):
-        settings = (settings or {}) | ({f"{action}_STEPS": "\n".join(steps)} if steps else {})
+    def serve(folder, source, destination, settings=None, steps=(), shape=""):
+        settings = (settings or {}) | ({f"{action}_STEPS": "\n".join(steps)} if steps else {}) | ({f"{action}_SHAPE": shape} if shape else {})
         instance = Instance(folder, settings=queue | {f"{action}_FROM": source, f"{action}_TO": destination} | settings)
         instance.log_files = log_files.setdefault(folder, [])
         return contextlib.closing(Server(instance))

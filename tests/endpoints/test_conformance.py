@@ -286,16 +286,17 @@ def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_
 
 @in_modes("copy", in_soak=("embedded",))
 def test_split_and_routed(system, run, tmp_path):
-    """The outputs of one input share a position, and span several deliveries. The process is killed between a delivery and its commit."""
+    """The outputs of one input share a position. The process is killed between a delivery and its commit."""
     if not system.is_destination:
         pytest.skip("it is no destination")
     values = ["0", "1", "2"] if system.has_templates else [None]
     url = system.create_targets(system.name, "{{ coalesce($.n % 3, '?&/#@:, }}') }}", values) if system.has_templates else destination_of(system)
-    inputs = [json.dumps({"all": list(range(first, first + 400))}).encode() for first in (0, 400, 800)]
-    kill_behind_a_delivery(tmp_path, url, inputs, functools.partial(run, steps=["split $.all as $.n", "select $.n"]))
+    # The padding spreads them over two deliveries, which are limited in bytes, and `shape` removes it again.
+    inputs = [json.dumps({"all": list(range(first, first + 60)), "padding": "x" * 100_000}).encode() for first in (0, 60, 120)]
+    kill_behind_a_delivery(tmp_path, url, inputs, functools.partial(run, steps=["split $.all as $.n"], shape="json_object('n', $.n)"))
     for index, value in enumerate(values):
         read = functools.partial(system.read_target, system.name, value) if value else functools.partial(system.read, system.name)
-        wanted = numbered(1200)[index :: len(values)]
+        wanted = numbered(180)[index :: len(values)]
         if not system.stores_once:
             eventually(lambda read=read, wanted=wanted: len(set(read())) >= len(wanted), "the subscriber has all messages")
         check_delivered(system, bodies(read()), wanted)
