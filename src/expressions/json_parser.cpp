@@ -25,12 +25,12 @@ struct TreeBuilder {
 
   /// A token reaches to the next one, so it may end in whitespace.
   static std::string_view without_spaces(std::string_view token) {
-    const auto is_space = [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; };
+    const auto is_space = [](char c) { return c <= ' ' && (c == ' ' || c == '\n' || c == '\r' || c == '\t'); };
     while (!token.empty() && is_space(token.back())) token.remove_suffix(1);
     return token;
   }
 
-  bool read_scalar(ondemand::value& source, std::string_view token, Value& value) {
+  [[gnu::always_inline]] bool read_scalar(ondemand::value& source, std::string_view token, Value& value) {
     const char following = *(token.data() + token.size());
     if (token.empty() || following == ':') return false;
     token = without_spaces(token);
@@ -47,10 +47,12 @@ struct TreeBuilder {
   }
 
   /// Reads the value of the last open member.
-  bool read(ondemand::value& source) {
-    const auto token = source.raw_json_token();
+  [[gnu::always_inline]] bool read(ondemand::value& source, std::string_view token) {
     const bool is_object = token.starts_with('{');
-    if (!is_object && !token.starts_with('[')) return read_scalar(source, token, open.back().value);
+    return is_object || token.starts_with('[') ? read_container(source, is_object) : read_scalar(source, token, open.back().value);
+  }
+
+  bool read_container(ondemand::value source, bool is_object) {
     const auto begin = open.size();
     if (++depth > kMaxDepth || !(is_object ? read_object(source) : read_array(source))) return false;
     --depth;
@@ -66,7 +68,7 @@ struct TreeBuilder {
     if (source.get_array().get(array)) return false;
     for (auto element : array) {
       open.emplace_back();
-      if (element.error() || !read(element.value_unsafe())) return false;
+      if (element.error() || !read(element.value_unsafe(), element.value_unsafe().raw_json_token())) return false;
     }
     return true;
   }
@@ -78,7 +80,8 @@ struct TreeBuilder {
       if (result.error()) return false;
       auto& field = result.value_unsafe();
       const char* name = field.key().raw();
-      const char* quote = field.value().raw_json_token().data() - 1;
+      const auto token = field.value().raw_json_token();
+      const char* quote = token.data() - 1;
       while (*quote != '"') --quote;
       auto& member = open.emplace_back();
       member.name = {name, quote};
@@ -87,7 +90,7 @@ struct TreeBuilder {
         if (result.unescaped_key().get(member.name)) return false;
         member.name = arena.keep(member.name);
       }
-      if (!read(field.value())) return false;
+      if (!read(field.value(), token)) return false;
     }
     return true;
   }

@@ -91,6 +91,10 @@ class Rewriter {
   void wrap(const Operand& operand, std::string_view function) {
     constexpr std::size_t kMaxNameBytes = 80;
     if (operand.type == Type::opaque || function.empty()) return;
+    if (auto& sql = sql_[operand.first]; operand.first == operand.last && sql.starts_with("_field(") && (function == "_number" || function == "_text")) {
+      sql.insert(0, function);  // one call instead of two
+      return;
+    }
     sql_[operand.first].insert(0, std::string(function) + "(");
     auto& end = sql_[operand.last];
     if (function.starts_with('_')) {

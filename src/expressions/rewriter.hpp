@@ -14,7 +14,7 @@ enum class Use { value, condition };
 
 struct Rewritten {
   std::string sql{};
-  std::vector<Path> fields{};  ///< `_field(N)` reads one
+  std::vector<Path> fields{};  ///< `_field(N)` reads one; `_number_field(N)` and `_text_field(N)` also check it
 };
 
 /// @return an error if a function's constant argument is wrong

@@ -78,7 +78,7 @@ class SqliteStatement final : public Statement {
     checks_ = 0;
     result_ = date_input_ = {};
     memory_limit_ = document.arena().used() + kMaxEvaluationBytes;
-    for (std::size_t i = 0; i < kColumns.size(); ++i) {
+    for (std::size_t i = 0; program_.columns.any() && i < kColumns.size(); ++i) {
       if (!program_.columns[i]) continue;
       FLEXI_TRY(const auto text, column(kColumns[i]));
       sqlite3_bind_text64(statement_, static_cast<int>(i) + 1, text.data(), text.size(), SQLITE_STATIC, SQLITE_UTF8);
@@ -121,6 +121,8 @@ class SqliteStatement final : public Statement {
     if (!program_.is_strict) return;
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     define("_field", 1, &SqliteStatement::read_field);
+    define("_number_field", 1, &SqliteStatement::read_field, find_function("_number"));
+    define("_text_field", 1, &SqliteStatement::read_field, find_function("_text"));
     define("_json", 2, &SqliteStatement::quote_json);
     define("_result", 1, &SqliteStatement::keep_result);
     const auto sql = runtime::in_lower_case(program_.sql);
@@ -181,10 +183,10 @@ class SqliteStatement final : public Statement {
     return text;
   }
 
-  Result<void> to_sql(sqlite3_context* context, const Value& value) {
+  Result<void> to_sql(sqlite3_context* context, const Value& value, sqlite3_destructor_type lifetime = SQLITE_TRANSIENT) {
     if (value.is_container()) return to_sql_json(context, value);
     if (value.kind == Value::Kind::string) {
-      sqlite3_result_text64(context, value.text.empty() ? "" : value.text.data(), value.text.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+      sqlite3_result_text64(context, value.text.empty() ? "" : value.text.data(), value.text.size(), lifetime, SQLITE_UTF8);
       if (value.cell != Value::Cell::no) sqlite3_result_subtype(context, value.cell == Value::Cell::plain ? kPlainCell : kSourceCell);
     } else if (value.kind == Value::Kind::boolean) {
       sqlite3_result_int(context, value.text == "true");
@@ -193,7 +195,7 @@ class SqliteStatement final : public Statement {
       sqlite3_result_int64(context, *integer);
     } else if (!value.is_null()) {
       const unsigned slot = next_number_++ % numbers_.size();
-      numbers_[slot] = {value.to_double(), arena().keep(value.text)};
+      numbers_[slot] = {value.to_double(), lifetime == SQLITE_STATIC ? value.text : arena().keep(value.text)};
       sqlite3_result_double(context, numbers_[slot].value);
       sqlite3_result_subtype(context, kFirstNumber + slot);
     }
@@ -209,9 +211,14 @@ class SqliteStatement final : public Statement {
     return core::ok();
   }
 
-  Result<void> read_field(sqlite3_context* context, Arguments arguments, const Function*) {
-    FLEXI_TRY(const auto value, document_->field(program_.fields.at(sqlite3_value_int(arguments[0]))));
-    return to_sql(context, value);
+  Result<void> read_field(sqlite3_context* context, Arguments arguments, const Function* check) {
+    const auto& path = program_.fields.at(sqlite3_value_int(arguments[0]));
+    FLEXI_TRY(auto value, document_->field(path));
+    if (check && !value.is_null()) {
+      const std::array operand{value, Value::string(path.text)};
+      FLEXI_TRY(value, check->run({operand, *document_, date_input_}));
+    }
+    return to_sql(context, value, SQLITE_STATIC);
   }
 
   Result<void> quote_json(sqlite3_context* context, Arguments arguments, const Function*) {

@@ -38,18 +38,24 @@ class JsonPrinter {
     return !is_full();
   }
 
+  void put(char c) {
+    if (size_ == out_.size()) put(std::string_view(&c, 1));
+    else out_[size_++] = c;
+  }
+
   bool print_members(const Value& value) {
     const bool is_object = value.kind == Value::Kind::object;
-    put({is_object ? "{" : "[", 1});
+    put(is_object ? '{' : '[');
     for (const auto& member : value.members()) {
-      if (&member != value.first) put(",");
+      if (&member != value.first) put(',');
       if (is_object) {
         put(member.literal);
-        put(":");
+        put(':');
       }
       if (!print(member.value)) return false;
     }
-    return put({is_object ? "}" : "]", 1});
+    put(is_object ? '}' : ']');
+    return !is_full();
   }
 
   std::string& out_;

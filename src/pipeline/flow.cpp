@@ -187,10 +187,11 @@ bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work
 }
 
 void Flow::evict_cached_batches() {
+  const bool has_steps = std::ranges::any_of(cursors_, [](auto& entry) { return !entry.second.row.parked && entry.second.row.identity.kind == kStepsKind; });
   while (!cache_.empty()) {
     const auto& oldest = *cache_.front();
     const bool unread = std::any_of(oldest.targets.begin(), oldest.targets.end(), [&](auto target) { return cursors_.at(target).next < oldest.end; });
-    if (unread && cached_bytes_ <= kMaxCachedBytes && cache_.size() <= kMaxCachedBatches) return;
+    if (unread && cached_bytes_ <= (has_steps ? kMaxCachedBytesWithSteps : kMaxCachedBytes) && cache_.size() <= kMaxCachedBatches) return;
     cached_bytes_ -= oldest.bytes;
     cache_.pop_front();
   }

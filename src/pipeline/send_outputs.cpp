@@ -65,7 +65,7 @@ core::Result<core::Timestamp> Sender::send_outputs() {
   const auto& steps = destination_->steps;
   // Steps that wait for a service commit after every run, which bounds the calls that a crash repeats.
   const auto limit = std::min(steps && steps->max_inputs() > 1 ? steps->max_inputs() : kMaxBatchRecords, guard_.max_records());
-  FLEXI_TRY(fill_window(limit, kMaxDeliveryBytes, Window::Storage::shared));
+  FLEXI_TRY(fill_window(limit, kMaxCachedBytesWithSteps / 4, Window::Storage::shared));
   if (window_.items().empty()) return Scheduler::kWhenWoken;
   const auto now = environment_.scheduler.now();
   if (now < retry_at_) return retry_at_;

@@ -195,8 +195,11 @@ void SourceReader::wait_for_room() {
                                 {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from memory, and the journal stays short.
   if (batch_->bytes().size() < kMaxBatchBytes / 2) return;
-  flow_.wait(kMaxYield, [this] {
+  // Steps take longer than reading, so their next run must be ready when one ends.
+  const bool has_steps = flow_.is_for_steps(flow_.input_cursors());
+  flow_.wait(kMaxYield, [this, has_steps] {
     const auto backlog = flow_.least_pending_bytes();
+    if (has_steps) return stopping_ || backlog < kMaxCachedBytesWithSteps / 2 || backlog > kMaxCachedBytesWithSteps;
     return stopping_ || backlog < kMaxCachedBytes / 3 || backlog > kMaxCachedBytes;
   });
 }
