@@ -37,6 +37,8 @@ class Steps {
   virtual Result<void> run(std::span<const Entry> inputs, Sink& sink) = 0;
   /// After a number of runs: reports what only many inputs show, such as a field that none has.
   virtual void report_warnings() {}
+  /// Whether they call a service. Each run is then committed, which bounds the calls that a crash repeats.
+  virtual bool has_side_effects() const { return false; }
 };
 
 }  // namespace flexi::core

@@ -81,7 +81,9 @@ void Sender::deliver_batch(std::size_t count) {
     }
   }
   // A destination that takes few records at a time is not offered thousands again and again.
-  batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords) : std::max(4 * finished, kMinDeliveryRecords);
+  const bool only_checkpointed = delivered && finished == 0;
+  if (!only_checkpointed)
+    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords) : std::max(4 * finished, kMinDeliveryRecords);
   if (finished > 0) destination_failures_ = 0;
   if (!delivered) return back_off(delivered.error());
   flow_.waiters().set_outage({});

@@ -16,7 +16,8 @@ class Sender::StepSink final : public core::Steps::Sink {
     items_.clear();
     texts_.clear();
     finished_ = 0;
-    for (; !items.empty() && inputs_.size() < sender_.destination_->steps->max_inputs(); items = items.subspan(1)) {
+    const auto limit = std::min(sender_.destination_->steps->max_inputs(), room_);
+    for (; !items.empty() && inputs_.size() < limit; items = items.subspan(1)) {
       auto& item = items.front();
       auto entry = item.entry();
       if (sender_.withhold(item, entry)) continue;
@@ -63,8 +64,7 @@ core::Result<core::Timestamp> Sender::send_outputs() {
   constexpr std::chrono::milliseconds kQuotaCheckInterval{50};
   if (in_flight_ > 0) return Scheduler::kWhenWoken;  // to the webhook that this destination replaces
   const auto& steps = destination_->steps;
-  // Steps that wait for a service commit after every run, which bounds the calls that a crash repeats.
-  const auto limit = std::min(steps && steps->max_inputs() > 1 ? steps->max_inputs() : kMaxBatchRecords, guard_.max_records());
+  const auto limit = std::min(steps && steps->has_side_effects() ? steps->max_inputs() : kMaxBatchRecords, guard_.max_records());
   FLEXI_TRY(fill_window(limit, kMaxCachedBytesWithSteps / 4, Window::Storage::shared));
   if (window_.items().empty()) return Scheduler::kWhenWoken;
   const auto now = environment_.scheduler.now();

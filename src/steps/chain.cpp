@@ -50,6 +50,12 @@ Chain::Checked<std::unique_ptr<Chain>> Chain::compile(std::span<const std::strin
   return chain;
 }
 
+std::unique_ptr<Chain> Chain::copy() const {
+  std::vector<std::string> texts;
+  std::ranges::transform(links_, std::back_inserter(texts), &Link::text);
+  return compile(texts, environment_).value();
+}
+
 Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(const auto tokens, expressions::tokenize(text));
   const auto verb = std::ranges::find_if(all_verbs(), [&tokens](auto* each) { return tokens.front().is(each->name); });
@@ -58,7 +64,7 @@ Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
-  links_.push_back({std::move(step), std::move(parser.read_fields)});
+  links_.push_back({std::move(step), std::move(parser.read_fields), text});
   return core::ok();
 }
 

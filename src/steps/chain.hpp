@@ -32,11 +32,18 @@ class Chain final : public core::Steps {
   std::size_t max_inputs() const override { return max_inputs_; }
   core::Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override;
   void report_warnings() override;
+  bool has_side_effects() const override { return max_inputs_ > 1; }
+  bool is_parallel() const {
+    return std::ranges::all_of(links_, [](auto& link) { return link.step->is_parallel(); });
+  }
+  /// Another chain of the same steps, if is_parallel().
+  std::unique_ptr<Chain> copy() const;
 
  private:
   struct Link {
     std::unique_ptr<Step> step;
     std::vector<Path> read_fields;
+    std::string text;
   };
   /// One input on its way.
   struct Work {

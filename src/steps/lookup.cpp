@@ -67,6 +67,8 @@ class Lookup final : public EditStep {
     return core::ok();
   }
 
+  bool is_parallel() const override { return false; }
+
   core::Result<void> open() override {
     const auto version = current_version();
     LookupTable table;

@@ -31,6 +31,8 @@ class Step {
   virtual core::Result<void> apply(Document& document, Documents& outputs, const Context& context) = 0;
   /// Otherwise a record without a value passes unchanged.
   virtual bool takes_tombstones() const { return false; }
+  /// Whether copies of it may run at once: it is small, and fails only because of a record.
+  virtual bool is_parallel() const { return !prefetches(); }
 
   // For a step that waits. It sees many records in prefetch() before apply() is called for each, and then end_run().
   virtual bool prefetches() const { return false; }

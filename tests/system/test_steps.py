@@ -75,7 +75,7 @@ def random_step(generator):
 @pytest.mark.parametrize("seed", range(12))
 def test_generated_steps_agree_with_a_model(tmp_path, seed):
     generator = random.Random(seed)
-    messages = [random_object(generator, 3) for _ in range(150)]
+    messages = [random_object(generator, 3) for _ in range(400)]
     texts, functions = zip(*(random_step(generator) for _ in range(3)), strict=True)
     expected, failed = [], 0
     for message in messages:
@@ -127,6 +127,12 @@ def test_mistakes_are_named(tmp_path, message, step, said):
     (tmp_path / "twice.csv").write_text("id,name\n1,a\n1,b\n")
     done = run_steps(tmp_path, [message], step)
     assert (done.returncode, done.stdout) == (1, "") and said in done.stderr, done.stderr
+
+
+def test_a_backlog_with_large_outputs_keeps_its_order(tmp_path):
+    sizes = [300_000 if number % 300 < 10 else 1 for number in range(1000)]
+    done = run_steps(tmp_path, map(json.dumps, enumerate(sizes)), "text $[0] || hex(zeroblob($[1]))")
+    assert done.stdout.splitlines() == [f"{number}{'00' * size}" for number, size in enumerate(sizes)]
 
 
 def test_a_misspelt_field_draws_a_warning(tmp_path):

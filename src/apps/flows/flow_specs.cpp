@@ -13,6 +13,7 @@
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
+#include "steps/parallel_chain.hpp"
 
 namespace flexi::apps {
 
@@ -191,7 +192,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   const std::string kind(pipeline::kStepsKind);
   pipeline::DestinationSpec spec{
       .identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
-      .steps = std::move(chain).value()};
+      .steps = steps::in_parallel(std::move(chain).value())};
   spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;
 }
