@@ -189,7 +189,7 @@ def test_the_ids_of_outputs_and_calls_never_change(serve, make_webhook):
     [output] = server.expect_receipt(server.send({"a": 1}, key="17"), "stored")["destinations"][0]["outputs"]
     [chained] = server.get(f"/receipts/{output}")["destinations"][0]["outputs"]
     assert (service.ids(), output) == (["c292e0f9058d2f3af22e8f82c07c7434"], "a24b1d542cede2db45f5cb80dfa6c611")
-    assert chained == "IDS"
+    assert chained == "a24b1d542cede2dbb97a5d872f03f1c6"
 
 
 def test_kills_lose_and_double_no_output(start, tmp_path):
