@@ -12,6 +12,9 @@ core::Result<void> check_separator(std::string_view separator) {
   return core::invalid_argument("the decimal separator must be '.' or ','");
 }
 
+/// Of a text that could not be read as a number.
+bool needs_separator(const Value& value) { return runtime::read_number(value.text, {.decimal = ","}) || runtime::read_number(value.text, {.decimal = "."}); }
+
 core::Result<Value> read_number(const Value& value, const runtime::CellOptions& options, Arena& arena) {
   if (value.kind == Value::Kind::number || value.is_null()) return value;
   if (value.kind == Value::Kind::boolean) return Value::number(value.text == "true" ? "1" : "0");
@@ -20,8 +23,8 @@ core::Result<Value> read_number(const Value& value, const runtime::CellOptions& 
   const auto number = runtime::read_number(value.text, options);
   if (number) return Value::number(arena.keep(number.value()));
   if (value.cell == Value::Cell::from_source) return core::invalid_argument(excerpt(value.text) + " " + number.error().message);
-  const bool has_comma = value.text.find(',') != value.text.npos;
-  return core::invalid_argument(describe(value) + " is not a number" + (has_comma ? " (name its decimal separator: number(…, ',') or number(…, '.'))" : ""));
+  if (!needs_separator(value)) return core::invalid_argument(describe(value) + " is not a number");
+  return core::invalid_argument(describe(value) + " needs its decimal separator named: write number(…, ',') or number(…, '.')");
 }
 
 core::Result<Value> number_function(const Call& call) {
@@ -35,7 +38,7 @@ core::Result<Value> number_function(const Call& call) {
 
 core::Result<Value> try_number_function(const Call& call) {
   const auto number = number_function(call);
-  return number ? number.value() : Value();
+  return number || (call.arguments.size() == 1 && needs_separator(call.arguments[0])) ? number : Value();
 }
 
 core::Result<Value> integer_function(const Call& call) {

@@ -28,7 +28,8 @@ runtime::CellOptions Document::cell_options(const Value& value) const {
   if (value.cell == Value::Cell::plain || entry_->cell_format.empty()) return {};
   const auto option = [format = core::Headers{entry_->cell_format}](std::string_view name) { return std::string(format.find(name).value_or("")); };
   if (value.cell == Value::Cell::from_source) return {.dates = option("dates"), .decimal = option("decimal"), .null = option("null")};
-  return {.dates = option("dates")};  // text that was computed from a cell may already have been given a decimal point
+  // Text that was computed from a cell may have either separator by now.
+  return {.dates = option("dates"), .decimal = option("decimal").empty() || option("decimal") == "." ? "" : "strict"};
 }
 
 bool Document::is_compressed() const {

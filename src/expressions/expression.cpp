@@ -54,6 +54,9 @@ SyntaxError explain(SyntaxError error, std::span<const Token> tokens) {
   auto& message = error.message;
   if (message.ends_with("syntax error")) {
     message = token.kind == Token::Kind::end ? "syntax error: the expression is incomplete" : "syntax error at " + std::string(token.text);
+    if (token.is(".")) message += " (a field is written $.name)";
+  } else if (message == "not authorized") {
+    message = "an expression cannot be recursive or read tables";
   } else if (message.starts_with("no such column: ")) {
     const auto name = token.kind == Token::Kind::quoted_name ? token.value : message.substr(message.find(": ") + 2);
     message += " (a field is written $." + name + ", and text '" + name + "')";

@@ -92,6 +92,7 @@ TEST(Expression, KeepsWhatItDoesNotCompute) {
              {"printf('%s %.1f', $.total, $.total)", R"("120.50 120.5")"},
              {"min(200, $.total, $.id)", "120.50"},
              {"$.total % 7", "1.5"},
+             {"floor(1700000000999999999 / 1000000000)", "1700000000"},
              {"$.total * 1", "120.5"},
              {"$.paid + 1", "2"},
              {"CAST($.paid AS INTEGER)", "1"},
@@ -129,6 +130,9 @@ TEST(Expression, ConvertsNothingSilently) {
         "$.paid = 'true'",
         "$.id + 1",
         "$.total / 0",
+        "9223372036854775807 + 1",
+        "round(10000000001922601)",
+        "try_number('1,5')",
         "$.total % 0",
         "max($.note, $.total)",
         "length($.lines)",
@@ -152,6 +156,7 @@ TEST(Expression, ReadsCellsAsTheirSourceSays) {
   std::string format;
   for (const auto& [name, value] : Cases{{"decimal", ","}, {"dates", "dmy"}, {"null", "n/a"}}) core::append_header(format, {name, value});
   const core::Entry row{.record = {.value = R"({"a":"1.234,50","b":"9","c":"n/a","d":"03.04.2026"})"}, .is_csv_row = true, .cell_format = format};
+  EXPECT_THAT(result_of("number(substr($.a, 1, 5))", row), HasSubstr("needs its decimal separator"));
   EXPECT_EQ(result_of("json_array($.a > 1000, $.a > $.b, $.b = '9', $.c + 1, number($.a), timestamp($.d, 'UTC'))", row),
             R"([true,true,true,null,1234.50,"2026-04-03T00:00:00Z"])");
 }

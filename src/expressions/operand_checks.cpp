@@ -68,8 +68,13 @@ Result<Value> divide(const Call& call) {
   const bool are_integers = dividend && divisor && *dividend != std::numeric_limits<std::int64_t>::min();
   if (wanted == Division::remainder)
     return are_integers ? Value::integer(*dividend % *divisor, call.arena()) : Value::real(std::fmod(left.to_double(), right.to_double()), call.arena());
-  const bool is_whole = are_integers && *dividend % *divisor == 0;
-  return is_whole ? Value::integer(*dividend / *divisor, call.arena()) : Value::real(left.to_double() / right.to_double(), call.arena());
+  const double quotient = left.to_double() / right.to_double();
+  if (!are_integers) return Value::real(quotient, call.arena());
+  const auto whole = *dividend / *divisor;
+  if (*dividend % *divisor == 0) return Value::integer(whole, call.arena());
+  // Rounding must not reach another integer, or floor() of a time in nanoseconds would give the next second.
+  const double least = std::abs(static_cast<double>(whole));
+  return Value::real(std::copysign(std::clamp(std::abs(quotient), least, std::nextafter(least + 1, least)), quotient), call.arena());
 }
 
 int compare_numbers(std::string_view left, std::string_view right) {

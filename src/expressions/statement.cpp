@@ -5,6 +5,7 @@
 
 #include <sqlite3.h>
 
+#include <cmath>
 #include <deque>
 
 #include "drivers/sqlite/library.hpp"
@@ -221,12 +222,22 @@ class SqliteStatement final : public Statement {
     return to_sql(context, value, SQLITE_STATIC);
   }
 
+  /// Where 64-bit integers overflow or pass through floating point, SQLite drops their last digits.
+  static Result<void> check_exact(sqlite3_value* value) {
+    const bool is_computed = sqlite3_value_type(value) == SQLITE_FLOAT && sqlite3_value_subtype(value) < kFirstNumber;
+    const double size = is_computed ? std::abs(sqlite3_value_double(value)) : 0;
+    if (size < 0x1p53 || size > 0x1p64) return core::ok();
+    return core::invalid_argument("the result is too large to be exact in floating point (to accept it rounded, write number(printf('%.15g', …)))");
+  }
+
   Result<void> quote_json(sqlite3_context* context, Arguments arguments, const Function*) {
+    FLEXI_TRY(check_exact(arguments[0]));
     FLEXI_TRY(const auto value, from_sql(arguments[0]));
     return to_sql_json(context, value);
   }
 
   Result<void> keep_result(sqlite3_context*, Arguments arguments, const Function*) {
+    FLEXI_TRY(check_exact(arguments[0]));
     FLEXI_TRY(result_, from_sql(arguments[0]));
     if (result_.kind == Value::Kind::string) result_.text = arena().keep(result_.text);
     return core::ok();

@@ -43,7 +43,8 @@ core::Result<void> check_output_format(std::string_view format) {
 core::Result<void> check_input_format(std::string_view format) {
   FLEXI_TRY(check_output_format(format));
   for (const auto* ignored : {"%Z", "%j", "%U", "%W", "%V"})
-    if (format.find(ignored) != format.npos) return core::invalid_argument(std::string(ignored) + " cannot be read (an offset is %z)");
+    if (format.find(ignored) != format.npos)
+      return core::invalid_argument(std::string(ignored) + " cannot be read (a date is read from its month and day, and an offset with %z)");
   for (const auto* year : {"%Y", "%y", "%E4Y", "%F", "%D", "%c", "%x", "%s"})
     if (format.find(year) != format.npos) return core::ok();
   return core::invalid_argument("the format has no year (add one to the text, and %Y to the format)");

@@ -26,7 +26,11 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
                     .traceparent = input.traceparent,
                     .caller = input.caller,
                     .hops = by_id ? input.hops : ""};
-  entry.position_id = {by_id ? output_position(input.text_id) : input.position_id.position, output_checksum(producer_, entry.input_id, index, output.record)};
+  entry.position_id = {by_id ? output_position(input.text_id) : input.position_id.position, output_checksum(producer_, entry.input_id, 0, output.record)};
+  // Only equal outputs are numbered, so that one keeps its id if changed steps add or drop others.
+  if (index == 0) occurrences_.clear();
+  if (const auto earlier = occurrences_[entry.position_id.checksum]++; earlier > 0)
+    entry.position_id.checksum = output_checksum(producer_, entry.input_id, earlier, output.record);
   if (by_id) {
     entry.position_id.write(digits.data());
     entry.text_id = {digits.data(), digits.size()};

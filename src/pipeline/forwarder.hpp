@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
+
 #include "pipeline/flow.hpp"
 #include "pipeline/spans.hpp"
 
@@ -35,6 +37,7 @@ class Forwarder {
   const bool is_steps_;
   const std::string producer_;
   std::vector<Part> parts_;
+  std::map<std::uint64_t, std::uint64_t> occurrences_;  ///< of each content among the outputs of the current input
   std::size_t size_ = 0, bytes_ = 0;
 };
 

@@ -77,7 +77,7 @@ class CallService final : public Step {
     const auto answer = value_of_reply(state->answer->value(), document.arena());
     if (!answer) return core::invalid_argument("the answer of " + action_ + " " + answer.error().message);
     auto& output = outputs.emplace_back(document);
-    return answer.value().is_null() ? core::ok() : store(output, target_, answer.value());
+    return answer.value().is_null() && !target_ ? core::ok() : store(output, target_, answer.value());
   }
 
   void end_run(bool is_complete) override {

@@ -17,7 +17,7 @@ SyntaxError unknown_verb(const Token& token) {
   std::string list;
   for (const auto* verb : all_verbs()) list += (list.empty() ? "" : ", ") + *names.emplace(verb->name).first;
   const auto* nearest = runtime::nearest_name(token.value, names);
-  return {token.offset, "a step begins with one of " + list + (nearest ? "; did you mean " + *nearest + "?" : "")};
+  return {token.offset, "a step begins with one of " + list + (nearest && nearest->front() == token.value[0] ? "; did you mean " + *nearest + "?" : "")};
 }
 
 /// A table reads every string of a CSV row by the source's conventions, so it would take a computed "1.234" for 1234.
@@ -29,9 +29,31 @@ core::Result<void> check_computed_cells(Document& document) {
     if (value.kind == Value::Kind::string && value.cell != Value::Cell::from_source && value.text.find('.') != value.text.npos &&
         runtime::is_json_number(value.text) && runtime::read_number(value.text, {.decimal = ","}))
       return core::invalid_argument(std::string(literal) + " is " + describe(value) +
-                                    ", which is ambiguous in a row with decimal commas (convert it with number())");
+                                    ", which is ambiguous in a row with decimal commas (write number(…, ',') or number(…, '.'))");
   return core::ok();
 }
+
+/// Warns if the first record has a field that the step names without `$.`.
+class ColumnCheck final : public Step {
+ public:
+  ColumnCheck(std::unique_ptr<Step> step, std::vector<std::string> names, const Environment& environment)
+      : step_(std::move(step)), names_(std::move(names)), environment_(environment) {}
+
+  core::Result<void> apply(Document& document, Documents& outputs, const Context& context) override {
+    for (const auto& name : std::exchange(names_, {}))
+      if (const auto root = document.root(); root && std::ranges::count(root.value().members(), name, &expressions::Member::name) > 0)
+        environment_.warn(StepError{.step = context.step + 1, .message = name + " is not the message's field of that name, which is written $." + name}.text());
+    return step_->apply(document, outputs, context);
+  }
+  core::Result<void> open() override { return step_->open(); }
+  bool takes_tombstones() const override { return step_->takes_tombstones(); }
+  bool is_parallel() const override { return step_->is_parallel(); }
+
+ private:
+  const std::unique_ptr<Step> step_;
+  std::vector<std::string> names_;
+  const Environment& environment_;
+};
 
 }  // namespace
 
@@ -53,10 +75,14 @@ Chain::Checked<std::unique_ptr<Chain>> Chain::compile(std::span<const std::strin
 std::unique_ptr<Chain> Chain::copy() const {
   std::vector<std::string> texts;
   std::ranges::transform(links_, std::back_inserter(texts), &Link::text);
-  return compile(texts, environment_).value();
+  auto environment = environment_;
+  environment.warn = {};
+  return compile(texts, std::move(environment)).value();
 }
 
 Parsed<void> Chain::add(const std::string& text) {
+  if (const auto at = text.find('\b'); at != text.npos)
+    return SyntaxError{at, "this is a backspace (in TOML, write a step that has backslashes between ''' and ''')"};
   FLEXI_TRY(const auto tokens, expressions::tokenize(text));
   const auto verb = std::ranges::find_if(all_verbs(), [&tokens](auto* each) { return tokens.front().is(each->name); });
   if (verb == all_verbs().end()) return unknown_verb(tokens.front());
@@ -64,6 +90,7 @@ Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
+  else if (environment_.warn && !parser.read_columns.empty()) step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
   links_.push_back({std::move(step), std::move(parser.read_fields), text});
   return core::ok();
 }

@@ -26,14 +26,25 @@ struct LookupTable {
     return core::invalid_argument("the key " + expressions::excerpt(key) + " occurs twice, with different values");
   }
 
+  /// The file's `decimal` does not travel with a cell, so later steps and tables would read its 1.234 with a decimal point.
+  static core::Result<void> check_separators(const Value& row, std::string_view decimal) {
+    for (const auto& [name, literal, value] : row.members())
+      if (decimal != "." && value.kind == Value::Kind::string && value.text.find('.') != value.text.npos && runtime::is_json_number(value.text) &&
+          runtime::read_number(value.text, {.decimal = ","}))
+        return core::invalid_argument(runtime::cell_problem(name, value.text,
+                                                            "is ambiguous (add ?decimal=,&types=" + std::string(name) + ":number, or ?decimal=. to keep it)"));
+    return core::ok();
+  }
+
   /// @param column none: the record is an object whose names are the keys
   core::Result<void> read(const core::Record& record, const core::Origin& origin, const std::optional<Path>& column) {
     if (!origin.defect.empty()) return core::invalid_argument(std::string(origin.defect));
-    if (origin.is_csv_row && origin.cell_format.empty()) cell = Value::Cell::plain;
+    if (origin.is_csv_row) cell = Value::Cell::plain;
     expressions::Arena arena;
     const auto parsed = parse_json(record.value_bytes(), arena);
     if (!parsed || parsed.value().kind != Value::Kind::object) return core::invalid_argument("expected a CSV row or a JSON object");
     const auto& row = parsed.value();
+    FLEXI_TRY(check_separators(row, core::Headers{origin.cell_format}.find("decimal").value_or(".")));
     if (column) {
       const auto* key = column->find(row);
       if (!key || key->is_container())

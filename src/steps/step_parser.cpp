@@ -61,12 +61,15 @@ Parsed<std::optional<Path>> StepParser::target() {
 Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use use) {
   const auto begin = peek().offset;
   auto end = begin;
+  const auto before = tokens_;
   for (int depth = 0; !at_end() && (depth > 0 || !peek().is_any({",", "as", "optional", until})); end = take().end())
     depth += peek().is_any({"(", "case"}) - peek().is_any({")", "end"});
   if (end == begin) return expected("an expression");
   auto expression = expressions::Expression::compile(text_.substr(begin, end - begin), use);
   if (!expression) return SyntaxError{begin + expression.error().offset, expression.error().message};
   std::ranges::copy(expression.value()->fields(), std::back_inserter(read_fields));
+  for (const auto& token : before.first(before.size() - tokens_.size()))
+    if (token.is_any({"id", "type", "action"})) read_columns.push_back(token.value);
   return Argument(std::move(expression).value(), expressions::column_at(text_, begin));
 }
 

@@ -53,6 +53,7 @@ class StepParser {
   SyntaxError expected(std::string_view what) const;
 
   std::vector<Path> read_fields{};  ///< those that records are expected to have
+  std::vector<std::string> read_columns{};  ///< `id`, `type` and `action`, which are also common names of fields
 
  private:
   const Token& take() { return std::exchange(tokens_, tokens_.subspan(1)).front(); }

@@ -96,6 +96,8 @@ def test_generated_steps_agree_with_a_model(tmp_path, seed):
         ('{"log":"{\\"n\\":1.0}"}', ["parse json from $.log", "remove $.log"], ['{"n":1.0}']),
         ('{"log":"plain"}', ["parse json from $.log optional"], ['{"log":"plain"}']),
         ('7;"a;b"', ["parse csv 'n;s'", "where $.n < 10"], ['{"n":"7","s":"a;b"}']),
+        ("[0,1,2]", ["remove $[0], $[1]"], ["[2]"]),
+        ("Jul 27 14:41:57 web syslogd 1.4: up", ["parse syslog", "remove $.time"], ['{"host":"web","message":"syslogd 1.4: up"}']),
         ("ms=15 at=x", ["parse logfmt", "select $.ms / 1000 as $.took.seconds"], ['{"took":{"seconds":0.015}}']),
         ("E: full", [r"parse regex '(?P<level>\w): (?P<text>.*)' as $.log"], ['{"log":{"level":"E","text":"full"}}']),
         ('{"id":1,"c":7}', ["lookup $.c in 'c.csv' by id"], ['{"id":1,"c":7,"name":"Zoë"}']),
@@ -116,6 +118,8 @@ def test_verbs(tmp_path, message, steps, outputs):
         ("{}", "select $.a.id, $.b.id", 'column 16: two values are named "id"'),
         ("{}", "call nobody", "column 6: nobody is not an action"),
         ("{}", "lookup $.a in 'twice.csv' by id", 'twice.csv:3: the key "1" occurs twice'),
+        ("{}", "lookup $.a in 'commas.csv?decimal=,' by id", "types=price:number"),
+        ("{}", "where payload regexp '\bE'", "this is a backspace"),
         ("plain", "remove $.a", "is not JSON"),
         ('[{"password":1}]', "remove $.password", "split $"),
         ('{"a":"9"}', "where $.a > 10", 'stdin:1: step 1, column 7: $.a is the text "9", not a number'),
@@ -124,6 +128,7 @@ def test_verbs(tmp_path, message, steps, outputs):
     ],
 )
 def test_mistakes_are_named(tmp_path, message, step, said):
+    (tmp_path / "commas.csv").write_text("id;price\n1;1.234\n")
     (tmp_path / "twice.csv").write_text("id,name\n1,a\n1,b\n")
     done = run_steps(tmp_path, [message], step)
     assert (done.returncode, done.stdout) == (1, "") and said in done.stderr, done.stderr
@@ -137,6 +142,7 @@ def test_a_backlog_with_large_outputs_keeps_its_order(tmp_path):
 
 def test_a_misspelt_field_draws_a_warning(tmp_path):
     assert "step 1: no message so far has had $.pasword" in run_steps(tmp_path, ['{"password":1}'], "remove $.pasword").stderr
+    assert "is written $.action" in run_steps(tmp_path, ['{"action":"opened"}'], "where action = 'opened'").stderr
 
 
 def test_a_copy_retries_failures_through_corrected_steps(tmp_path):

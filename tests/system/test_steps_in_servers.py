@@ -130,6 +130,16 @@ def test_receipts_link_inputs_and_outputs_and_failures_are_replayed(start):
     assert lines(server.folder / "out") == ["2", "2", "6", "8"], "replays keep their ids"
 
 
+def test_a_replay_through_a_wider_filter_adds_only_the_new_outputs(serve, tmp_path):
+    flow = action(steps=["split $", "where $ > 1"], to=["file:out"])
+    server = serve(flow)
+    server.expect_receipt(server.send([1, 2, 2]), "stored")
+    server.reload(flow.replace("> 1", "> 0"))
+    server.cli("messages", "replay", "--to", "orders@steps", "--yes")
+    server.expect_ledger(accepted=7, in_flight=0)
+    assert lines(tmp_path / "out") == ["2", "2", "1"]
+
+
 def test_a_servers_preview_reads_no_other_files(serve, tmp_path):
     for name in ("known", "secret"):
         (tmp_path / f"{name}.json").write_text(json.dumps({"a": name}))

@@ -160,6 +160,7 @@ int replay_flow(const Target& target, const MessageArguments& arguments, json::o
   std::cerr << matching << (matching == 1 ? " message matches" : " messages match") << ". "
             << (arguments.new_ids ? "They get new ids, so the destination stores all of them.\n"
                                   : "Ids are kept, so the destination skips those that it still has (--new-ids gives new ones).\n");
+  if (!arguments.new_ids && arguments.to.ends_with("@steps")) std::cerr << "An output that differs from its earlier version is a new message.\n";
   if (!arguments.dry_run && matching > 0) {
     if (!arguments.yes && !ask_yes_or_no("Replay to " + printable(arguments.to) + "?", false))
       return report(core::cancelled("nothing was replayed; --yes confirms"));

@@ -67,6 +67,7 @@ class StepsWithFormats final : public core::Steps {
     return steps_->run(inputs_, sink);
   }
   std::size_t max_inputs() const override { return steps_->max_inputs(); }
+  bool has_side_effects() const override { return steps_->has_side_effects(); }
   void report_warnings() override { steps_->report_warnings(); }
 
  private:
