@@ -74,8 +74,9 @@ class Destination {
   /// Connects if necessary and stores the records in order, within kTimeout, marking each as stored or rejected. Unfinished records come again,
   /// so it must not store a record after an unfinished one (of the same key, in a partitioned system). If the outcome was not committed, a
   /// rejected record comes again too, and must not then be mistaken for a stored one.
-  /// @return ok: at least one record is finished or checkpoint() has changed, and the others are sent again at once. An Error concerns the destination (connection, login,
-  ///         permission, missing topic or table): the unfinished records wait. Its `sent` is Sent::maybe if their outcome is unknown
+  /// @return ok: at least one record is finished or, with a template, checkpoint() has changed; the others are sent again at once. An Error concerns
+  ///         the destination (connection, login, permission, missing topic or table): the unfinished records wait. Its `sent` is Sent::maybe if
+  ///         their outcome is unknown
   virtual Result<void> deliver(const Delivery& delivery) = 0;
   /// The largest batch. For a destination that cannot recognise duplicates, this bounds the repeats after a crash.
   virtual std::size_t max_batch_records() const { return 16'384; }
