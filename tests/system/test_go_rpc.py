@@ -205,7 +205,7 @@ def raw_calls(port, names):
     with socket.create_connection(("127.0.0.1", port), timeout=100) as connection:
         for name in names:
             body = json.dumps({"action": "log", "via": "rpc", "log": {"name": name, "data": "one of many"}})
-            connection.sendall(f"POST /handle HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            connection.sendall(f"POST /handle HTTP/1.1\r\nHost: localhost\r\nX-Flexi-Timeout-Ms: 30000\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         answers, told = connection.makefile("rb"), []
         for _ in names:
             size = 0
