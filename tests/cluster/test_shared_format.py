@@ -85,7 +85,7 @@ def test_the_format_is_raised_once_the_last_former_member_is_replaced(cluster):
     node.send(1, "pings")
     for needs_format_2 in ('steps = ["where true"]', 'hook = "open"\nhook_keep = ["sender"]'):
         node.configure(PINGS + needs_format_2)
-        assert "release 0.2" in node.http.post("/system/reload").text
+        assert "first upgrade all processes" in node.http.post("/system/reload").text
     cluster.sql(FORMER_HEARTBEAT, b"old", 0)
     assert format_after_a_second_of_heartbeats(cluster) == 1, "it has only just expired"
 

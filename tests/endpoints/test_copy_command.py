@@ -126,7 +126,9 @@ def test_connectors_describe_themselves():
     shown = run_cli("connectors", "postgresql").stdout
     assert all(word in shown for word in ("upsert", "cursor", "Guarantees"))
     assert "did you mean redis?" in run_cli("connectors", "rediz").stderr
-    for connector in json.loads(run_cli("connectors", "--json").stdout):
+    action, *others = json.loads(run_cli("connectors", "--json").stdout)
+    assert (action["name"], action["destination"]) == ("action", [])
+    for connector in others:
         role = "destination" if connector["name"] in ("log", "mail") else "source"
         assert len(connector[role]) > 1, connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
