@@ -5,11 +5,16 @@ import json
 import pathlib
 import random
 import re
+import sys
 
 import pytest
 import running  # noqa: F401, I001  extends the import path
 from copying import json_lines, run_copy
 from flow_support import append, serve, until  # noqa: F401
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "cluster"))
+
+from cluster_support import cluster  # noqa: F401
 
 TIME = "2026-04-03T15:30:00.123456789Z"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/connectors/log.md"
@@ -23,14 +28,16 @@ def cri(text, stream="stdout", last=True):
     return f"{TIME} {stream} {'F' if last else 'P'} {text}"
 
 
-def test_the_example_of_the_manual(serve, tmp_path):
+@pytest.mark.parametrize("journal", ["embedded", "shared"])
+def test_the_example_of_the_manual(request, serve, tmp_path, journal):
     example = re.search(r"## Container logs.*?```toml\n(.*?)```", MANUAL.read_text(), re.S)[1]
     assert len(example.splitlines()) <= 10
     files = {docker: tmp_path / "var/lib/docker/containers/1/1-json.log", cri: tmp_path / "var/log/pods/shop/app/0.log"}
     for line, file in files.items():
         file.parent.mkdir(parents=True)
         append(file, [line("plain"), " ", line('{"msg":"jo', last=False), line("level=warn msg=slow stream=7", "stderr"), line('ined","level":"error","n":1}')])
-    server = serve(example.replace("/var/", "var/"))
+    example = example.replace("/var/", f"{tmp_path}/var/")
+    server = serve(example) if journal == "embedded" else request.getfixturevalue("cluster").add(example).start()
     until(lambda: len(server.get("/logs")) >= 6, "all are stored")
     assert server.get("/dlq") == []
     entries = sorted(server.get("/logs"), key=lambda entry: entry["data"])
