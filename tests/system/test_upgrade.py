@@ -164,6 +164,9 @@ def test_messages_for_destinations_and_for_later_go_on(make_instance, tmp_path):
     file = tmp_path / "old/flexiconnect.db"
     file.parent.mkdir()
     file.write_bytes(lzma.decompress((DATA / "deliveries.db.xz").read_bytes()))
+    with sqlite3.connect(file) as database:  # otherwise the finished ids expire as soon as the queue is idle
+        database.execute("UPDATE queue_ids SET kept_since = strftime('%s') * 1000000")
+    database.close()
     instance = make_instance(data_dir=file.parent, settings={"FLEXI_ACTIONS_ORDERS_TO": "http://127.0.0.1:1/orders", "FLEXI_QUEUE_MAX_ATTEMPTS": "1000"}).start()
     with instance.client() as client:
         receipt = lambda key: envelope(client.get(f"/receipts/{key}"), 200)["data"]
