@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test build quick run run-services test test-changed test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-test duckdb build quick run run-services test test-changed test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -22,6 +22,9 @@ deps: ## install the packages for building and running (apt, as root or with sud
 
 deps-test: ## also install the packages for the tests
 	@tools/deps build test
+
+duckdb: ## fetch DuckDB's library, which Parquet requires, for the builds and for `make install`
+	@tools/duckdb build/lib/flexiconnect
 
 build/%/build.ninja: | deps
 	@cmake --preset $*

@@ -7,14 +7,20 @@ SERVICE ?=
 COMPOSE ?= $(if $(shell docker compose version 2>/dev/null),docker compose,docker-compose)
 # A further Compose file of your own, over ours.
 OVERRIDE ?=
-# yes: brokers run the flows in the file FLOWS, with their journal in PostgreSQL. Also for swarm.mk.
-SHARED_JOURNAL ?= no
-FLOWS ?= deploy/shared-journal/flows.toml
-with_journal = $(if $(filter yes,$(SHARED_JOURNAL)),$(1),$(if $(filter-out no,$(SHARED_JOURNAL)),$(error SHARED_JOURNAL must be yes or no)))
-flows_file = $(if $(call with_journal,yes),$(abspath $(or $(wildcard $(FLOWS)),$(error FLOWS: there is no file $(FLOWS)))))
-flows_digest = $(if $(flows_file),$(firstword $(shell cat $(flows_file) deploy/shared-journal/create-database | cksum)))
-STACK_OF_CONTAINERS = $(COMPOSE) -p flexiconnect $(addprefix -f ,deploy/compose.yaml $(call with_journal,deploy/shared-journal/compose.yaml) $(OVERRIDE))
 SECRETS ?= deploy/secrets
+# With SHARED_JOURNAL=yes, brokers run the flows in the file FLOWS, with their journal in PostgreSQL. Both are also for swarm.mk.
+$(if $(filter-out yes no,$(SHARED_JOURNAL)),$(error SHARED_JOURNAL must be yes or no))
+default_flows = deploy/shared-journal/$(if $(filter yes,$(SHARED_JOURNAL)),flows,no-flows).toml
+existing_flows = $(abspath $(or $(wildcard $(1)),$(error FLOWS: there is no file $(1))))
+given_flows := $(if $(FLOWS),$(call existing_flows,$(FLOWS)))
+digest_of_flows = $(if $(1),$(firstword $(shell cat $(1) deploy/shared-journal/create-database | cksum)))
+# This file exists while the journal is on, and holds the last FLOWS. An installation without a database password is new, and gets the journal.
+journal_record := $(SECRETS)/option_shared-journal
+journal_choice := $(or $(SHARED_JOURNAL),$(if $(wildcard $(journal_record)),yes,$(if $(wildcard $(SECRETS)/postgres_password),no,yes)))
+chosen_flows := $(or $(given_flows),$(shell cat $(journal_record) 2>/dev/null),$(default_flows))
+with_journal = $(if $(filter yes,$(journal_choice)),$(1),$(2))
+flows_file = $(if $(call with_journal,yes),$(call existing_flows,$(chosen_flows)))
+STACK_OF_CONTAINERS = $(COMPOSE) -p flexiconnect $(addprefix -f ,deploy/compose.yaml $(call with_journal,deploy/shared-journal/compose.yaml) $(OVERRIDE))
 OWN_IMAGES := broker-service authentication-service logger-service mail-service listener-service front-end micro-caddy
 WAIT ?= 300
 
@@ -28,25 +34,27 @@ $(CONTAINER_TARGETS): export TAG := $(TAG)
 $(CONTAINER_TARGETS): export SECRETS_FOLDER := $(abspath $(SECRETS))
 $(CONTAINER_TARGETS): export BROKER_URL := $(or $(BROKER_URL),$(call url_of,$(BACKEND)))
 $(CONTAINER_TARGETS): export ORIGINS := $(or $(ORIGINS),$(call url_of,$(SITE)))
-$(CONTAINER_TARGETS): export FLOWS_FILE := $(flows_file)
-$(CONTAINER_TARGETS): export FLOWS_DIGEST := $(flows_digest)
+$(CONTAINER_TARGETS): export FLOWS_FILE = $(flows_file)
+$(CONTAINER_TARGETS): export FLOWS_DIGEST = $(call digest_of_flows,$(flows_file))
 $(CONTAINER_TARGETS): export DOCKER_BUILDKIT := 1
 $(CONTAINER_TARGETS): export COMPOSE_DOCKER_CLI_BUILD := 1
 
 .PHONY: $(CONTAINER_TARGETS)
 
 secrets: ## generate the missing secrets of deploy/compose.yaml in deploy/secrets
-	@deploy/make-secrets $(SECRETS)
 	@$(call with_journal,deploy/make-secrets $(SECRETS) journal)
+	@$(call with_journal,echo $(chosen_flows) >,rm -f) $(journal_record)
+	@deploy/make-secrets $(SECRETS)
 
 images: ## build all images as flexiconnect/<service>:latest (REGISTRY=… TAG=… for other names)
 	@for image in $(OWN_IMAGES); do echo "$(IMAGES)/$$image:$(TAG)"; \
 	  docker build --file deploy/Dockerfile --target $$image --build-arg VERSION=$(TAG) --tag $(IMAGES)/$$image:$(TAG) . || exit 1; done
 
-up: secrets ## start the containers from existing images, and wait until they are healthy (for flows: SHARED_JOURNAL=yes FLOWS=…)
+up: secrets ## start the containers from existing images, and wait until they are healthy (FLOWS=… SHARED_JOURNAL=yes|no)
 	$(if $(filter yes,$(PRODUCTION)),$(error PRODUCTION is for Swarm; for Compose, add FLEXI_PRODUCTION=true to deploy/.env))
 	$(STACK_OF_CONTAINERS) up -d --no-build
 	@deploy/compose-wait $(WAIT) $(STACK_OF_CONTAINERS)
+	@echo "the shared journal is $(call with_journal,on with $(chosen_flows),off: docs/deployment/containers.md)"
 
 up-build: images ## build the images, then start the containers
 	@$(MAKE) --no-print-directory up

@@ -13,6 +13,7 @@ PROXY_REPLICAS ?= $(if $(filter host,$(PUBLISH_MODE)),1,2)
 RESOLVE = $(if $(REGISTRY),--with-registry-auth,--resolve-image never)
 RESOLVE_ONE = $(if $(REGISTRY),--with-registry-auth,--no-resolve-image)
 swarm_needs = $(foreach name,$(1),$(if $($(name)),,$(error say $(name)=…, e.g. make $@ $(2))))
+swarm_flows = $(if $(filter no,$(SHARED_JOURNAL)),,$(call existing_flows,$(or $(FLOWS),$(default_flows))))
 
 # What deploy/swarm.yml reads.
 swarm-deploy: export IMAGES := $(IMAGES)
@@ -20,8 +21,9 @@ swarm-deploy: export TAG := $(TAG)
 swarm-deploy: export STACK := $(STACK)
 swarm-deploy: export BROKER_URL := $(or $(BROKER_URL),$(call url_of,$(BACKEND)))
 swarm-deploy: export ORIGINS := $(or $(ORIGINS),$(call url_of,$(SITE)))
-swarm-deploy: export FLOWS_FILE := $(flows_file)
-swarm-deploy: export FLOWS_DIGEST := $(flows_digest)
+swarm-deploy: export FLOWS_FILE = $(swarm_flows)
+swarm-deploy: export FLOWS_DIGEST = $(call digest_of_flows,$(swarm_flows))
+swarm-deploy: export FLOWS_KIND = $(if $(filter %/shared-journal/no-flows.toml,$(swarm_flows)),none,own)
 swarm-deploy: export PUBLISH_MODE := $(PUBLISH_MODE)
 swarm-deploy: export PROXY_ENDPOINT := $(PROXY_ENDPOINT)
 swarm-deploy: export PROXY_ORDER := $(PROXY_ORDER)
@@ -40,11 +42,12 @@ swarm-join-token: ## print the command with which another machine joins (ROLE=wo
 swarm-secrets: ## create the stack's missing secrets from the files in deploy/secrets (or SECRETS=…)
 	@deploy/swarm-options record $(STACK)
 	@deploy/swarm-secrets $(STACK) $(SECRETS)
-	@$(call with_journal,deploy/swarm-secrets $(STACK) $(SECRETS) journal)
+	@options=$$(deploy/swarm-options files $(STACK)) && case $$options in *shared-journal*) deploy/swarm-secrets $(STACK) $(SECRETS) journal ;; esac
 
-swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host PRODUCTION=yes|no SHARED_JOURNAL=yes)
+swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host PRODUCTION=yes|no SHARED_JOURNAL=yes|no FLOWS=…)
+	@deploy/swarm-options check-flows $(STACK)
 	options=$$(deploy/swarm-options files $(STACK)) && \
-	  docker stack deploy --prune $(RESOLVE) --compose-file deploy/swarm.yml $$options $(foreach file,$(call with_journal,deploy/shared-journal/swarm.yml) $(FILES),--compose-file $(file)) $(STACK)
+	  docker stack deploy --prune $(RESOLVE) --compose-file deploy/swarm.yml $$options $(foreach file,$(FILES),--compose-file $(file)) $(STACK)
 	@deploy/swarm-wait $(STACK) $(WAIT)
 	@deploy/swarm-options verify $(STACK)
 

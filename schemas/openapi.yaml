@@ -1345,6 +1345,7 @@ paths:
               properties:
                 label: {type: string}
                 new_ids: {type: boolean, default: false, description: "Give the messages new ids, so that no destination skips them"}
+                tables: {type: array, minItems: 1, items: {type: string}, description: "Of a change source: take a new snapshot of only these tables"}
               additionalProperties: false
             example: {label: orders@shop}
       responses:
@@ -2553,6 +2554,7 @@ components:
       properties:
         action: {type: string}
         callers: {type: array, items: {type: string}}
+        hook: {type: string, description: "The action's `hook` setting, if it has one"}
         refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
         refusing: {type: boolean, description: It refused one in the last 10 minutes}
         last_refusal: {type: string}
@@ -2766,6 +2768,18 @@ components:
           lag: {type: integer, minimum: 0, description: "Unread messages, if its server reports them"}
           lag_bytes: {type: integer, minimum: 0, description: Unread bytes of files}
           retained_bytes: {type: integer, minimum: 0, description: The WAL that PostgreSQL keeps for its replication slot}
+          tables:
+            type: array
+            description: What a change source has read of each table since it connected
+            items:
+              type: object
+              required: [name, state, copied_rows, estimated_rows, changes]
+              properties:
+                name: {type: string}
+                state: {type: string, enum: [waiting, copying, following, failing]}
+                copied_rows: {type: integer, minimum: 0}
+                estimated_rows: {type: integer, minimum: 0}
+                changes: {type: integer, minimum: 0}
           per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
           last_loss: {type: string, description: The latest report of messages that were removed before they were read}
           last_loss_at: {type: string, format: date-time}
@@ -2983,6 +2997,7 @@ components:
       properties:
         via: {type: string, enum: [inproc, http, rpc, grpc, amqp, ws, nats]}
         state: {type: string, enum: [healthy, set_aside, probing]}
+        failing: {type: boolean, description: Present if all calls failed in the last second that had any}
         forbidden: {type: boolean, description: Callers may not request this transport}
         aside_ms: {type: integer, description: How much longer it stays ejected}
         calls: {type: integer, minimum: 0, description: Calls since start-up}

@@ -19,6 +19,7 @@ import mongodb as mongo  # noqa: E402
 import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
 import selection  # noqa: E402
+from extended_tests import is_extended  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 # `make test` leaves these out unless SLOW=yes, and the browser tests too. Each is the start of a test's id.
@@ -28,14 +29,22 @@ SLOW = (
     "chaos/test_mails.py",
     "chaos/test_outages.py",
     "chaos/test_queues.py",
+    "cluster/test_database_trouble.py",
+    "cluster/test_deployed_settings.py",
     "cluster/test_failover.py",
+    "cluster/test_upgrade_under_load.py",
     "deploy/test_deb.py",
     "deploy/test_proxy_recipe.py::test_25_mib",
     "deploy/test_proxy_updates.py",
     "deploy/test_systemd.py",
+    "endpoints/test_mongodb_recovery.py",
     "endpoints/test_conformance.py::test_order_is_kept_through_an_outage",
     "endpoints/test_conformance.py::test_our_process_is_killed_while",
     "endpoints/test_cron.py::test_comes_every_minute",
+    "endpoints/test_verify.py::test_tells_lag",
+    "endpoints/test_verify.py::test_with_mongodb",
+    "endpoints/test_sqlite.py::test_a_mirror_of_a_collection",
+    "endpoints/test_sqlite.py::test_a_mirror_of_postgres",
     "style/",
     "system/test_amqp_outage.py",
     "tools/",
@@ -61,6 +70,9 @@ def pytest_configure():
 def pytest_itemcollected(item):
     if item.nodeid.startswith(SLOW) or item.get_closest_marker("browser"):
         item.add_marker(pytest.mark.slow)
+    elif is_extended(item.nodeid):
+        item.add_marker(pytest.mark.slow)
+        item.add_marker(pytest.mark.extended)
 
 
 def group_of(item):

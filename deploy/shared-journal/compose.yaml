@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Adds flows with a journal in PostgreSQL to deploy/compose.yaml: `make up SHARED_JOURNAL=yes`. Relative paths start in deploy/.
+# Adds flows with a journal in PostgreSQL to deploy/compose.yaml. deploy/compose.mk decides which installations get it.
+# Relative paths start in deploy/.
 #
 #   FLOWS_FILE     the configuration file with the flows
 #   FLOWS_DIGEST   changes with that file, so that `up` replaces the containers that read it

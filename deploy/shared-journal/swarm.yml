@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# Adds flows with a journal in PostgreSQL to deploy/swarm.yml: `make swarm-deploy SHARED_JOURNAL=yes`. Relative paths start in deploy/.
+# Adds flows with a journal in PostgreSQL to deploy/swarm.yml. deploy/swarm-options decides which stacks get it. Relative paths start in deploy/.
 #
 #   FLOWS_FILE     the configuration file with the flows
 #   FLOWS_DIGEST   changes with the files under `configs`: a config is immutable, so new content needs a new name
+#   FLOWS_KIND     none: that file is no-flows.toml, so the next deployment may omit FLOWS
 version: "3.8"
 
 x-flows: &flows
@@ -17,6 +18,8 @@ services:
   broker-service:
     <<: *flows
     networks: [journal]
+    deploy:
+      labels: {flexiconnect.flows: "${FLOWS_KIND:-own}"}
 
   # Delivers what the flows' RabbitMQ queues still hold. It does not connect to the journal, but journal.url decides which options are valid.
   listener-service: *flows

@@ -7,7 +7,7 @@ flexi_library(flexi_apps
           backup/journal_restore.cpp flows/endpoint_names.cpp flows/endpoint_settings.cpp flows/endpoints.cpp flows/flow_service.cpp flows/flow_status.cpp
           flows/flow_specs.cpp flows/flows.cpp flows/handler_target.cpp flows/queue_destination.cpp
           cli/add_copies.cpp cli/add_dead_letters.cpp cli/add_flows.cpp cli/add_requests.cpp cli/add_settings.cpp cli/add_transfers.cpp cli/add_users.cpp cli/bench.cpp cli/command_line.cpp cli/commands.cpp cli/completion.cpp cli/data_commands.cpp cli/dead_letters.cpp cli/exchange.cpp cli/http_call.cpp cli/local_commands.cpp cli/payload.cpp cli/receipts.cpp cli/remote_users.cpp cli/secret.cpp cli/send.cpp cli/server_commands.cpp cli/status.cpp cli/tail.cpp
-  LINKS flexi_formats flexi_pipeline flexi_steps flexi_sqlite flexi_policies ${parts}
+  LINKS flexi_formats flexi_pipeline flexi_steps flexi_verify flexi_sqlite flexi_policies ${parts}
   PRIVATE_LINKS CLI11::CLI11 Boost::json simdjson::simdjson)
 target_compile_definitions(flexi_apps PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 
@@ -41,6 +41,10 @@ target_sources(flexi_apps PRIVATE flows/address_template.cpp)
 
 target_sources(flexi_apps PRIVATE cli/add_try.cpp cli/try_input.cpp cli/try_report.cpp
   flows/chained_actions.cpp flows/preview.cpp flows/read_source.cpp flows/step_settings.cpp copy/earlier_rows.cpp)
+target_sources(flexi_apps PRIVATE cli/add_mirror.cpp cli/add_verify.cpp mirror/mirror_addresses.cpp mirror/mirror_plan.cpp)
+target_sources(flexi_apps PRIVATE copy/single_files.cpp)
+target_sources(flexi_apps PRIVATE flows/http_source.cpp)
+target_sources(flexi_apps PRIVATE copy/first_run_check.cpp copy/other_copies.cpp config/source_paths.cpp cli/screen.cpp)
 
 add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps flexi_allocator)

@@ -14,6 +14,10 @@ namespace flexi::drivers {
 struct TemplateSupport;
 }
 
+namespace flexi::tables {
+class Database;
+}
+
 namespace flexi::connectors {
 
 /// What one folder offers, as its `kConnector`. src/apps/flows/endpoints.cpp lists them all.
@@ -39,6 +43,14 @@ struct Connector {
   /// Whether this valid source listens for other machines and asks them for no credential. Null: none does.
   bool (*is_open)(const drivers::Endpoint& from) = nullptr;
   const drivers::TemplateSupport* templates = nullptr;  ///< null: its destination's address can have no template
+  /// Connects for `verify`. Null: it has no tables, and cannot be mirrored.
+  core::Result<std::unique_ptr<tables::Database>> (*open_database)(const drivers::Endpoint& endpoint) = nullptr;
+  /// A checkpoint from which a change source takes a new snapshot of one table. @return not_found if it has read no such table
+  core::Result<std::string> (*reset_table)(const std::string& checkpoint, const std::string& table) = nullptr;
+  /// Whether a plain path means this connector rather than a file of records. Null: none does.
+  bool (*claims_path)(const std::string& path) = nullptr;
+  /// Whether this valid source ends by itself although it has no `follow=no`. Null: none does.
+  bool (*is_finite)(const drivers::Endpoint& from) = nullptr;
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.
   std::string_view summary{}, example{}, guarantees{};

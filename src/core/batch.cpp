@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/batch.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <cstring>
@@ -32,7 +33,10 @@ enum EntryFlag : unsigned {
   has_origin = 1 << 15,
   has_cell_format = 1 << 16,
   has_input_id = 1 << 17,
-  first_unknown_flag = 1 << 18,
+  has_new_schema = 1 << 18,
+  has_earlier_schema = 1 << 19,
+  entry_is_control = 1 << 20,
+  first_unknown_flag = 1 << 21,
 };
 
 constexpr auto kDigitPairs = [] {
@@ -67,7 +71,7 @@ std::string Entry::id() const {
   return text;
 }
 
-void Entry::encode(std::string& out) const {
+void Entry::encode(std::string& out, std::vector<std::string>* schemas) const {
   unsigned flags = 0;
   if (record.value) flags |= has_value;
   if (record.key) flags |= has_key;
@@ -88,6 +92,10 @@ void Entry::encode(std::string& out) const {
   if (!cell_format.empty()) flags |= has_cell_format;
   if (!input_id.empty()) flags |= has_input_id;
 
+  if (is_control) flags |= entry_is_control;
+  const auto schema_number = schemas && !schema.empty() ? std::ranges::find(*schemas, schema) - schemas->begin() : 0;
+  if (!schema.empty()) flags |= schemas && schema_number < std::ssize(*schemas) ? has_earlier_schema : has_new_schema;
+  if (schemas && (flags & has_new_schema)) schemas->emplace_back(schema);
   append_varint(out, flags);
   if (flags & has_text_id) append_sized(out, text_id);
   else out.append(reinterpret_cast<const char*>(&position_id), sizeof position_id);
@@ -103,18 +111,21 @@ void Entry::encode(std::string& out) const {
   if (flags & has_origin) append_sized(out, origin.encoded);
   if (flags & has_cell_format) append_sized(out, cell_format);
   if (flags & has_input_id) append_sized(out, input_id);
+  if (flags & has_new_schema) append_sized(out, schema);
+  if (flags & has_earlier_schema) append_varint(out, static_cast<std::uint64_t>(schema_number));
   if (!(flags & has_context)) return;
   for (const auto time : {accepted_at, expires_at}) append_time(out, time);
   for (const auto text : {traceparent, caller, hops}) append_sized(out, text);
 }
 
-Entry Entry::decode(ByteReader& reader) {
+Entry Entry::decode(ByteReader& reader, std::span<const std::string> schemas) {
   Entry entry;
   const auto flags = reader.varint();
   entry.id_from_caller = flags & caller_chose_id;
   entry.is_payload = flags & value_is_payload;
   entry.is_csv_row = flags & value_is_csv_row;
   entry.is_copy = flags & entry_is_copy;
+  entry.is_control = flags & entry_is_control;
   if (flags & has_text_id) entry.text_id = reader.sized();
   else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty()) std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
   if (flags & has_value) entry.record.value = reader.sized();
@@ -129,18 +140,33 @@ Entry Entry::decode(ByteReader& reader) {
   if (flags & has_origin) entry.origin.encoded = reader.sized();
   if (flags & has_cell_format) entry.cell_format = reader.sized();
   if (flags & has_input_id) entry.input_id = reader.sized();
+  if (flags & has_new_schema) entry.schema = reader.sized();
+  if (const auto number = flags & has_earlier_schema ? reader.varint() : schemas.size(); number < schemas.size()) entry.schema = schemas[number];
   if (!(flags & has_context)) return entry;
   for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
   for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();
   return entry;
 }
 
+void Batch::add(const Entry& entry) {
+  entry.encode(bytes_, &schemas_);
+  ends_.push_back(bytes_.size());
+}
+
+Entry Batch::operator[](std::size_t index) const {
+  const auto size = entry_bytes(index);
+  ByteReader reader({bytes_.data() + ends_[index] - size, size});
+  return Entry::decode(reader, schemas_);
+}
+
 Result<Batch> Batch::parse(std::string bytes) {
   Batch batch;
   for (ByteReader reader(bytes); reader.remaining() > 0;) {
-    if (ByteReader(reader).varint() >= first_unknown_flag) return internal("a batch in the journal is damaged, or was written by a newer release");
-    Entry::decode(reader);
-    if (reader.failed()) return internal("a batch in the journal is damaged: restore a backup");
+    const auto flags = ByteReader(reader).varint();
+    if (flags >= first_unknown_flag) return internal("a batch in the journal is damaged, or was written by a newer release");
+    const auto schema = Entry::decode(reader, batch.schemas_).schema;
+    if (flags & has_new_schema) batch.schemas_.emplace_back(schema);
+    if (reader.failed() || ((flags & has_earlier_schema) && schema.empty())) return internal("a batch in the journal is damaged: restore a backup");
     batch.ends_.push_back(bytes.size() - reader.remaining());
   }
   batch.bytes_ = std::move(bytes);

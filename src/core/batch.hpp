@@ -11,12 +11,14 @@
 //   line                                   an integer, optional
 //   file, defect                           strings, each optional
 //   origin, cell format, input id          strings, each optional; see Journal::has_extended_entries()
+//   schema                                 optional, likewise: a string, or the number of an earlier such string in the batch, from 0
 //   accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,20 +57,23 @@ struct Entry {
   Headers origin{};                ///< what origin() returns, by lower-case name, except for the part after "query."
   std::string_view cell_format{};  ///< Origin::cell_format
   std::string_view input_id{};     ///< the record from which steps, or another action, made this one
+  std::string_view schema{};       ///< Origin::schema
+  bool is_control = false;         ///< Origin::is_control
 
   Timestamp accepted_at{};  ///< zero: when its batch was appended, and the following fields are empty
   Timestamp expires_at{};   ///< the deadline of a caller that waits for `stored`
   std::string_view traceparent{}, caller{}, hops{};
 
   std::string id() const;
-  void encode(std::string& out) const;
+  /// @param schemas those that precede it in its batch; its own is added. Null: it is stored alone
+  void encode(std::string& out, std::vector<std::string>* schemas = nullptr) const;
   std::string encode() const {
     std::string out;
     encode(out);
     return out;
   }
   /// The result is meaningless if `reader` has failed afterwards.
-  static Entry decode(ByteReader& reader);
+  static Entry decode(ByteReader& reader, std::span<const std::string> schemas = {});
   static Entry decode(std::string_view encoded) {
     ByteReader reader(encoded);
     return decode(reader);
@@ -81,28 +86,22 @@ class Batch {
   /// Indexes stored bytes. @return internal if they are damaged
   static Result<Batch> parse(std::string bytes);
 
-  void add(const Entry& entry) {
-    entry.encode(bytes_);
-    ends_.push_back(bytes_.size());
-  }
-  void add_encoded(std::string_view entry) {
-    bytes_.append(entry);
-    ends_.push_back(bytes_.size());
-  }
+  void add(const Entry& entry);
+  /// @param entry of Entry::encode()
+  void add_encoded(std::string_view entry) { add(Entry::decode(entry)); }
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
 
   std::size_t size() const { return ends_.size(); }
   bool empty() const { return ends_.empty(); }
   std::string_view bytes() const { return bytes_; }
-  std::string_view encoded(std::size_t index) const {
-    const auto begin = index == 0 ? 0 : ends_[index - 1];
-    return {bytes_.data() + begin, ends_[index] - begin};
-  }
-  Entry operator[](std::size_t index) const { return Entry::decode(encoded(index)); }
+  /// Its share of bytes().
+  std::size_t entry_bytes(std::size_t index) const { return ends_[index] - (index == 0 ? 0 : ends_[index - 1]); }
+  Entry operator[](std::size_t index) const;
 
  private:
   std::string bytes_;
   std::vector<std::size_t> ends_;
+  std::vector<std::string> schemas_;
 };
 
 }  // namespace flexi::core

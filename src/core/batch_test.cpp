@@ -20,5 +20,22 @@ TEST(ExtendedEntry, KeepsItsStoredFormat) {
   EXPECT_EQ(entry.encode(), stored);
 }
 
+TEST(EntryWithSchema, KeepsItsStoredFormat) {
+  using namespace std::string_literals;
+  const auto stored = "\240\200\120\001a\003one"s + "\240\200\020\001b\003two" + "\040\001c" + "\240\200\040\001d\001" + "\240\200\040\001e\000"s;
+  Batch written;
+  written.add({.text_id = "a", .schema = "one", .is_control = true});
+  for (const auto& [id, schema] : {std::pair("b", "two"), {"c", ""}, {"d", "two"}, {"e", "one"}}) written.add({.text_id = id, .schema = schema});
+  EXPECT_EQ(written.bytes(), stored);
+
+  const auto batch = Batch::parse(stored).value();
+  EXPECT_TRUE(batch[0].is_control);
+  EXPECT_FALSE(batch[4].is_control);
+  EXPECT_EQ(batch[2].schema, "");
+  EXPECT_EQ(batch[4].schema, "one");
+  EXPECT_EQ(batch[3].encode(), "\240\200\020\001d\003two") << "a dead letter is stored alone";
+  EXPECT_FALSE(Batch::parse("\240\200\040\001d\001")) << "it refers to a schema that the batch lacks";
+}
+
 }  // namespace
 }  // namespace flexi::core

@@ -31,6 +31,8 @@ struct Outgoing {
   std::string_view hops{};        ///< CallContext::hops
   std::string_view cell_format{};  ///< Origin::cell_format
   std::string_view target{};       ///< the path, topic or routing key that the address's template gives for this record; empty: it has none
+  std::string_view schema{};       ///< Origin::schema
+  bool is_control = false;         ///< Origin::is_control
 
   bool stored = false;               ///< set by the destination once it has the record durably, whether from this attempt or an earlier one
   std::unique_ptr<Error> rejection{};  ///< set by reject()
@@ -80,6 +82,9 @@ class Destination {
   virtual Result<void> deliver(const Delivery& delivery) = 0;
   /// The largest batch. For a destination that cannot recognise duplicates, this bounds the repeats after a crash.
   virtual std::size_t max_batch_records() const { return 16'384; }
+
+  /// Whether it keeps its tables like those of a change source. Other destinations never get control events. Any thread.
+  virtual bool takes_control_events() const { return false; }
 
   /// How many cells it has escaped so that spreadsheets do not run them as formulas. Any thread.
   virtual std::uint64_t escaped_cells() const { return 0; }

@@ -4,8 +4,10 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/record.hpp"
 #include "core/result.hpp"
@@ -34,6 +36,18 @@ struct Origin {
   std::string_view file{};
   std::string_view topic{};   ///< also a subject, stream or routing key
   std::string_view sender{};  ///< the peer's IP address
+  /// tables::Schema::str() of the row that the value holds. A batch stores it once, and it does not affect the id.
+  std::string_view schema{};
+  /// The record is a tables::ControlEvent, whose content is in `schema`. Only while Intake::needs_control_events().
+  bool is_control = false;
+};
+
+/// How far a change source has read one of its tables. The counts are those of this run.
+struct TableProgress {
+  enum class State { waiting, copying, following, failing };
+  std::string name;
+  State state = State::waiting;
+  std::uint64_t copied_rows = 0, estimated_rows = 0, changes = 0;
 };
 
 /// Receives a source's records in batches, and commits them in order.
@@ -69,6 +83,9 @@ class Intake {
   /// Whether ids are digests of Origin::dedup_key: with RabbitMQ as the buffer, and for a while after an upgrade. Changes only in push().
   virtual bool needs_dedup_keys() const = 0;
 
+  /// Whether a destination has Destination::takes_control_events(). It does not change during a run.
+  virtual bool needs_control_events() const { return false; }
+
   /// `only`: outside a cluster. In one, the `first` has the stored checkpoint, and a source with a consumer group also runs in every other process.
   enum class Member { only, first, additional };
   virtual Member member() const { return Member::only; }
@@ -90,10 +107,23 @@ class Intake {
   virtual void report_lag(std::uint64_t /*records*/) {}
   /// How much the server must keep on its disk because of this reader.
   virtual void report_retained(std::uint64_t /*bytes*/) {}
+  /// Replaces the last report, so it has all tables.
+  virtual void report_tables(std::span<const TableProgress> /*tables*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
   virtual void report_notice(std::string_view /*text*/) {}
   /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that is over
   virtual void report_partial_failure(std::string_view /*reason*/) {}
+};
+
+/// What a change source would read.
+struct SourcePlan {
+  struct Table {
+    std::string name;
+    std::uint64_t estimated_rows = 0;
+  };
+  std::vector<Table> tables{};
+  std::vector<std::string> not_copied{};  ///< a line for each kind: "views: a, b"
+  std::vector<std::string> problems{};    ///< each prevents the start, and names its remedy
 };
 
 /// A system that records are read from. It knows its protocol and has no retry loop.
@@ -110,6 +140,8 @@ class Source {
   /// Checks, within five seconds and without side effects, that the source is reachable.
   /// @return a short description, possibly empty; unimplemented if it cannot be checked
   virtual Result<std::string> probe() { return unimplemented("is not tested"); }
+  /// Has no side effects.
+  virtual Result<SourcePlan> plan() { return unimplemented("cannot be mirrored"); }
 };
 
 }  // namespace flexi::core

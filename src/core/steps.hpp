@@ -14,6 +14,7 @@ class Steps {
   struct Output {
     Record record;
     bool is_csv_row = false;
+    std::string_view schema{};  ///< of the fields that no step has computed
   };
 
   /// Receives the outcome of each input, in order. Views are valid during the call.

@@ -152,6 +152,44 @@ TEST(Expression, ConvertsNothingSilently) {
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
 }
 
+TEST(Expression, ExtractsJsonWithItsType) {
+  for (const auto& [text, expected] :
+       Cases{{"payload ->> 'paid'", "true"},
+             {"payload ->> 'paid' = 1 AND payload ->> 'paid' = true", "true"},
+             {"payload ->> 'id'", "12345678901234567890123"},
+             {"payload ->> 'none' IS NULL", "true"},
+             {"payload ->> 'lines' ->> 0", R"("{\"n\":1}")"},
+             {"'/' || json_extract(payload, '$.' || 'paid') || (payload ->> 'total')", R"("/true120.50")"},
+             {"json_extract($.lines, '$[0]')", R"({"n":1})"},
+             {"json_extract(payload, '$.paid', '$.total')", "[true,120.50]"},
+             {R"('["a\u0000b"]' ->> 0)", R"("a\u0000b")"},
+             {"(SELECT value FROM json_each(payload) WHERE key = 'paid')", "true"},
+             {R"((SELECT json_group_array(value) FROM json_each('[true,1,null,"\\u0000",[false]]')))", R"([true,1,null,"\\u0000",[false]])"},
+             {"(SELECT group_concat(b.atom) FROM json_each('[[true,0],[false]]') a, json_tree(a.value) b)", R"("true,0,false")"},
+             {"(SELECT group_concat(value) FROM (SELECT value FROM json_each('[2,1]') ORDER BY value))", R"("1,2")"}})
+    EXPECT_EQ(value_of(text), expected) << text;
+  EXPECT_THAT(value_of("(SELECT value FROM json_each(payload) WHERE key = 'id')"), HasSubstr("exceeds 64 bits"));
+  EXPECT_EQ(value_of("json_array(payload ->> 'paid', json_extract(payload, '$.paid'))", kCompatible), "[1,1]");
+}
+
+TEST(Expression, CutsNoTextAtNul) {
+  const core::Entry entry{.record = {.value = R"({"a":"x\u0000y"})"}};
+  for (auto* text : {"substr($.a, 1)", "length($.a)", "$.a LIKE '%y'", "$.a || '' NOT GLOB '*y'", "like('%y', $.a)", "printf('%s', $.a)", "quote($.a)",
+                     "replace($.a, char(0), '')", "trim($.a, char(0))", "date('2026-01-01' || char(0))", "(SELECT value FROM json_each(payload))"})
+    EXPECT_THAT(result_of(text, entry), HasSubstr("has a NUL character")) << text;
+  for (auto* text : {"trim($.a)", "replace($.a, 'y', 'y')", "lower($.a)", "$.a || ''", "json_array($.a) ->> 0", "(SELECT group_concat($.a))"})
+    EXPECT_EQ(result_of(text, entry), R"("x\u0000y")") << text;
+  EXPECT_EQ(result_of(R"(substr(regexp_replace($.a, '\x00', ''), 2))", entry), R"("y")");
+}
+
+TEST(Expression, RefusesDatesThatDoNotExist) {
+  for (auto* text : {"date('2026-02-30')", "unixepoch('2100-02-29T10:00Z')", "strftime('%m', '2026-04-31')", "date('2026')", "date(45000, '+1 day')"})
+    EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
+  for (auto* text : {"date('2024-02-29')", "date(julianday('2024-02-28') + 1)", "date(0, 'UnixEpoch', '+19782 days')"})
+    EXPECT_EQ(value_of(text), R"("2024-02-29")") << text;
+  EXPECT_THAT(value_of("date('2026-02-30')", kCompatible), StartsWith("\"2026-"));
+}
+
 TEST(Expression, ReadsCellsAsTheirSourceSays) {
   std::string format;
   for (const auto& [name, value] : Cases{{"decimal", ","}, {"dates", "dmy"}, {"null", "n/a"}}) core::append_header(format, {name, value});

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The functions that the rewriter inserts. The last argument of each is the text of its operand.
 
+#include <chrono>
 #include <cmath>
+#include <cstdio>
 #include <limits>
 
 #include "expressions/functions.hpp"
@@ -51,9 +53,38 @@ Result<Value> require_truth(const Call& call) {
   return operand_error(call, " is " + describe(value) + ", not true or false (use bool(), a comparison, or IS NOT NULL)");
 }
 
+Result<Value> refuse_nul(const Call& call) {
+  if (call.text(0).find('\0') == std::string_view::npos) return call.arguments[0];
+  return operand_error(call, " has a NUL character, where SQLite would stop reading (remove it with regexp_replace(…, '\\x00', ''))");
+}
+
+Result<Value> text_without_nul(const Call& call) {
+  FLEXI_TRY(refuse_nul(call));
+  return Value::string(call.text(0));
+}
+
+/// json_each() ends a string at an escaped NUL.
+Result<Value> require_iterable(const Call& call) {
+  const auto json = call.text(0);
+  for (auto at = json.find('\\'); at != json.npos; at = json.find('\\', at + 2))
+    if (json.substr(at + 1).starts_with("u0000")) return operand_error(call, " has a NUL character, where SQLite would stop reading (use the step `split`)");
+  return refuse_nul(call);
+}
+
+/// The result of `->` is JSON, so it arrives with its type and spelling, which `->>` would lose.
+Result<Value> keep_extracted(const Call& call) { return call.arguments[0]; }
+
+/// The columns `value` and `type` of json_each().
+Result<Value> restore_element(const Call& call) {
+  const auto type = call.text(1);
+  if (type == "true" || type == "false") return Value::boolean(type == "true");
+  if (type == "integer" && !call.arguments[0].to_integer()) return operand_error(call, " exceeds 64 bits, and would be rounded (use the step `split`)");
+  return call.arguments[0];
+}
+
 Result<Value> require_scalar(const Call& call) {
   const auto& value = call.arguments[0];
-  if (!value.is_container()) return Value::string(value.text);
+  if (!value.is_container()) return text_without_nul(call);
   return operand_error(call, " is " + describe(value) + " (count elements with json_array_length())");
 }
 
@@ -129,7 +160,24 @@ Result<Value> is_outside(const Call& call) {
   return low && high ? Value::boolean(false) : Value();
 }
 
+/// SQLite takes any number for a Julian day, so the year 2026 would be a day in 4708 BC.
+Result<Value> refuse_ancient_day(const Call& call) {
+  constexpr double kJulianDayOfYearOne = 1'721'425.5;
+  const auto& value = call.arguments[0];
+  const bool is_number = !value.text.empty() && value.text.find_first_not_of(" .0123456789") == value.text.npos;
+  if (value.kind != Kind::boolean && !(is_number && Value::number(runtime::trimmed(value.text)).to_double() < kJulianDayOfYearOne)) return value;
+  return operand_error(call, " is " + describe(value) + ", not a time (convert it with parse_time() or from_epoch())");
+}
+
+/// SQLite accepts 31 days in every month.
+bool is_impossible_date(std::string_view text) {
+  int year = 0, month = 0, day = 0;
+  return std::sscanf(std::string(text.substr(0, 10)).c_str(), "%4d-%2d-%2d", &year, &month, &day) == 3 && !(std::chrono::year(year) / month / day).ok();
+}
+
 Result<Value> note_date_input(const Call& call) {
+  FLEXI_TRY(refuse_nul(call));
+  if (is_impossible_date(call.text(0))) return operand_error(call, " is " + describe(call.arguments[0]) + ", but the calendar has no such day");
   call.date_input = call.arguments[0];
   call.date_input.text = call.arena().keep(call.date_input.text);
   return call.arguments[0];
@@ -149,6 +197,13 @@ constexpr Function kChecks[] = {
     {"_text(value, name)", require_text, kValues},
     {"_truth(value, name)", require_truth, kValues},
     {"_scalar(value, name)", require_scalar, kValues},
+    {"_without_nul(value, name)", text_without_nul},
+    {"_quotable(value, name)", refuse_nul},
+    {"_iterable(value, name)", require_iterable},
+    {"_extracted(value, name)", keep_extracted, kValues},
+    {"_extracted_text(value, name)", keep_extracted},
+    {"_element(value, type, name)", restore_element, kValues},
+    {"_without_unit(value, name)", refuse_ancient_day, kValues},
     {"_divide(left, right, name)", divide<Division::quotient>, kValues},
     {"_remainder(left, right, name)", divide<Division::remainder>, kValues},
     {"_min(left, right, name)", choose<std::less<>>, kValues},

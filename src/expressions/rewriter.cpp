@@ -2,6 +2,7 @@
 #include "expressions/rewriter.hpp"
 
 #include "expressions/functions.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::expressions {
 
@@ -43,9 +44,13 @@ std::string_view argument_check(const Token& name, std::size_t index) {
   if (name.is_any({"abs",   "round", "ceil", "ceiling", "floor", "trunc", "sign", "sqrt", "pow",  "power", "exp",  "ln",    "log",     "log2",
                    "log10", "mod",   "sum",  "total",   "avg",   "sin",   "cos",  "tan",  "asin", "acos",  "atan", "atan2", "radians", "degrees"}))
     return "_number";
+  if (name.is_any({"like", "glob"}) || (name.is_any({"printf", "format"}) && index == 0)) return "_without_nul";
+  if (name.is_any({"trim", "ltrim", "rtrim", "replace"}) && index == 1) return "_without_nul";
+  if (name.is("quote")) return "_quotable";
+  if (name.is_any({"json_each", "json_tree"}) && index == 0) return "_iterable";
   if (name.is_any({"trim", "ltrim", "rtrim", "replace", "instr", "hex", "group_concat", "concat", "concat_ws"})) return "string";
   if (name.is("length")) return "_scalar";
-  if (name.is_any({"substr", "substring"})) return index == 0 ? "string" : "_number";
+  if (name.is_any({"substr", "substring"})) return index == 0 ? "_without_nul" : "_number";
   if (name.is_any({"json_array", "json_quote", "json_group_array"})) return "_json";
   if (name.is_any({"json_object", "json_group_object"})) return index % 2 == 1 ? "_json" : "string";
   if (name.is_any({"json_set", "json_insert", "json_replace"}) && index > 0 && index % 2 == 0) return "_json";
@@ -61,14 +66,23 @@ std::vector<std::string_view> format_checks(std::string_view format) {
     if (end == format.npos) break;
     checks.insert(checks.end(), std::ranges::count(format.substr(at, end - at), '*'), "_number");
     at = end;
-    if (format[end] != '%') checks.emplace_back(std::string_view("szcqQw").find(format[end]) == format.npos ? "_format_number" : "string");
+    if (format[end] != '%') checks.emplace_back(std::string_view("szcqQw").find(format[end]) == format.npos ? "_format_number" : "_without_nul");
   }
   return checks;
 }
 
+/// Whether `value` and `atom` can only be columns of json_each() or json_tree(), which have a `type` beside them.
+bool reads_elements_directly(std::span<const Token> tokens) {
+  const auto defines_columns = [](const Token& a, const Token& b) {
+    return a.is_any({"with", "union", "intersect", "except", "using"}) || (a.is_any({"from", "join"}) && b.is("(")) ||
+           (a.is("as") && b.is_any({"value", "atom", "type"}));
+  };
+  return std::ranges::adjacent_find(tokens, defines_columns) == tokens.end();
+}
+
 class Rewriter {
  public:
-  explicit Rewriter(std::span<const Token> tokens) : tokens_(tokens) {
+  explicit Rewriter(std::span<const Token> tokens) : tokens_(tokens), types_elements_(reads_elements_directly(tokens)) {
     for (const auto& token : tokens) sql_.emplace_back(token.text);
   }
 
@@ -91,6 +105,7 @@ class Rewriter {
   void wrap(const Operand& operand, std::string_view function) {
     constexpr std::size_t kMaxNameBytes = 80;
     if (operand.type == Type::opaque || function.empty()) return;
+    if (function == "_without_nul" && constant(operand)) return;
     if (auto& sql = sql_[operand.first]; operand.first == operand.last && sql.starts_with("_field(") && (function == "_number" || function == "_text")) {
       sql.insert(0, function);  // one call instead of two
       return;
@@ -177,6 +192,10 @@ class Rewriter {
     if (token.is("case")) return branches();
     if (accept("(")) return token.is("cast") ? cast() : call(first);
     while (accept(".")) take();
+    if (types_elements_ && tokens_[at_ - 1].is_any({"value", "atom"})) {
+      sql_[at_ - 1] += ", " + (at_ - first > 1 ? std::string(token.text) + "." : "") + "type";
+      wrap(since(first, Type::unknown), "_element");
+    }
     return Type::unknown;
   }
 
@@ -217,11 +236,19 @@ class Rewriter {
     const auto* format = name.is_any({"printf", "format"}) && !arguments.empty() ? constant(arguments[0]) : nullptr;
     const auto formatted = format_checks(format ? format->value : "");
     for (std::size_t i = 0; i < arguments.size(); ++i) {
-      wrap(arguments[i], i > 0 && i <= formatted.size() ? formatted[i - 1] : argument_check(name, i));
+      const auto check = i > 0 && i <= formatted.size() ? formatted[i - 1] : argument_check(name, i);
+      if (check == "_date_input" && !(i + 1 < arguments.size() && may_name_unit(arguments[i + 1]))) wrap(arguments[i], "_without_unit");
+      wrap(arguments[i], check);
       check_constant(name, i, arguments[i]);
     }
     if (name.is("nullif") && arguments.size() == 2 && arguments[1].type == Type::number) unify(arguments);
     if (name.is_any({"min", "max"}) && arguments.size() > 1) extremum(first, arguments);
+    if (name.is("json_extract") && arguments.size() == 2) {
+      sql_[first] = "(";
+      sql_[arguments[1].first - 1] = ") -> (";
+      sql_[at_ - 1] += ")";
+      wrap(since(first, Type::unknown), "_extracted");
+    }
     if (is_date_function(name)) wrap(since(first, Type::unknown), "_date_result");
     while (accept("filter") || accept("over"))
       if (take().is("(")) sequence();
@@ -236,6 +263,13 @@ class Rewriter {
 
   const Token* constant(const Operand& operand) const {
     return operand.first == operand.last && operand.type == Type::text ? &tokens_[operand.first] : nullptr;
+  }
+
+  /// Of the first modifier of a date function.
+  bool may_name_unit(const Operand& modifier) const {
+    const auto* text = constant(modifier);
+    const auto name = runtime::in_lower_case(text ? text->value : "");
+    return !text || name == "unixepoch" || name == "julianday" || name == "auto";
   }
 
   void check_constant(const Token& name, std::size_t index, const Operand& argument) {
@@ -257,6 +291,10 @@ class Rewriter {
     const auto& symbol = take();
     const auto right = expression(precedence);
     if (precedence == Precedence::collation) return Type::opaque;
+    if (symbol.is("->>")) {
+      sql_[at] = "->";
+      wrap(since(left.first, Type::unknown), "_extracted_text");
+    }
     if (symbol.is_any({"->", "->>"})) return Type::unknown;
     if (symbol.is("||")) {
       stringify(left);
@@ -284,7 +322,10 @@ class Rewriter {
     std::vector operands{left, expression(precedence)};
     if (symbol.is_any({"like", "glob", "regexp"})) {
       check_constant(symbol, 0, operands[1]);
-      for (const auto& operand : operands) stringify(operand);
+      for (const auto& operand : operands) {
+        if (symbol.is("regexp") || operand.type == Type::boolean) stringify(operand);
+        else wrap(operand, "_without_nul");
+      }
       if (accept("escape")) expression(precedence);
       return;
     }
@@ -311,6 +352,7 @@ class Rewriter {
   }
 
   const std::span<const Token> tokens_;
+  const bool types_elements_;
   std::vector<std::string> sql_;  ///< what each token becomes
   std::size_t at_ = 0;
   Rewritten result_;

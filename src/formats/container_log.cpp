@@ -78,7 +78,6 @@ class ContainerLogParser final : public RecordParser {
       if (raw.value.find_first_not_of(" \t") == raw.value.npos) continue;
       ContainerLine line;
       if (raw.defect.empty() && read_line_(raw.value, json_, line) && !line.time.empty() && (line.stream == "stdout" || line.stream == "stderr")) {
-        // A CR at the end of a CRI part is the application's.
         add(line, read_line_ == read_cri_line && rest.substr(0, raw.bytes).ends_with("\r\n"));
       } else {
         // It may have been a part of an open message, so none is continued after it.
@@ -95,15 +94,32 @@ class ContainerLogParser final : public RecordParser {
   struct Message {
     std::string time, stream, other_members, text{};
     std::uint64_t line = 0;
+    std::size_t parts = 0;
+    std::vector<std::size_t> returns{};  ///< where in `text` a part ended with CRLF
   };
+
+  /// A CR at the end of a CRI part is the application's, unless every part has one, as in a file that was saved again with CRLF.
+  static void restore_returns(Message& message) {
+    if (message.returns.empty()) return;
+    std::string text;
+    std::size_t begin = 0;
+    for (const auto end : message.returns) {
+      text.append(message.text, begin, end - begin) += '\r';
+      begin = end;
+    }
+    message.text.replace(0, begin, text);
+  }
 
   void add(const ContainerLine& line, bool ends_with_return) {
     auto message = std::ranges::find(open_, line.stream, &Message::stream);
     if (message == open_.end())
       message =
           open_.insert(message, {.time = std::string(line.time), .stream = std::string(line.stream), .other_members = line.other_members, .line = piece_.line});
-    message->text.append(line.text).append(ends_with_return ? "\r" : "");
+    message->text.append(line.text);
+    if (!piece_.unterminated) ++message->parts;
+    if (ends_with_return) message->returns.push_back(message->text.size());
     if (line.is_partial) return;
+    if (message->returns.size() < message->parts) restore_returns(*message);
     if (message->text.ends_with('\r')) message->text.pop_back();
     write(*message, "}");
     open_.erase(message);
@@ -121,7 +137,10 @@ class ContainerLogParser final : public RecordParser {
 
   Parsed finish() {
     lines_->reset();
-    for (const auto& message : open_) write(message, R"(,"partial":true})");
+    for (auto& message : open_) {
+      restore_returns(message);
+      write(message, R"(,"partial":true})");
+    }
     open_.clear();
     piece_.earlier = finished_;
     if (piece_.defect.empty() && !finished_.empty()) {

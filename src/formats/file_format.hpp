@@ -12,9 +12,6 @@ namespace flexi::formats {
 enum class Format { lines, jsonl, json, csv, tsv };
 enum class Compression { none, gzip, zstd };
 
-/// Those that can be written.
-inline constexpr const char* kFormatNames = "lines, jsonl, json, csv, tsv, auto";
-
 /// By the extension before that of a compression, in any case. Unknown ones mean `lines`.
 Format format_of_path(std::string_view path);
 /// @return invalid_argument for spreadsheets, archives and other formats that would be misread as lines

@@ -5,6 +5,7 @@
 
 #include "formats/csv_parser.hpp"
 #include "formats/registry.hpp"
+#include "formats/sqlite_header.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_format.hpp"
 
@@ -85,6 +86,7 @@ Result<void> choose_lines(ParserChoice& choice, const TextHead& text) {
 }
 
 Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options, std::string_view path, bool resumes) {
+  if (head.starts_with(kSqliteHeader)) return core::invalid_argument(kIsSqliteDatabase);
   if (options.format == "auto") {
     FLEXI_TRY(check_extension(path));
   }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "formats/container_formats.hpp"
+
 namespace flexi::formats {
 
 std::span<const RecordFormat> record_formats() {
@@ -28,6 +30,7 @@ const std::string& readable_format_names() {
   static const auto names = [] {
     std::string text;
     for (const auto& format : record_formats()) text.append(format.name).append(", ");
+    for (const auto* format : container_formats()) text.append(format->name).append(", ");
     return text + "auto";
   }();
   return names;

@@ -6,6 +6,7 @@
 #include "core/source_hop.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
+#include "drivers/wire/query_id.hpp"
 #include "pipeline/ids.hpp"
 
 namespace flexi::pipeline {
@@ -154,6 +155,8 @@ Admission::Verdict Admission::accept(const CallerMessage& message, const core::E
   if (message.deliver_at <= appender_.now()) {
     const auto offset = appender_.add(entry, message.digest, targets);
     if (waits) verdict.awaited = offset;
+    using drivers::wire::QueryId;
+    if (const auto id = QueryId::parse(entry.text_id); id && !entry.id_from_caller) appender_.add_key(QueryId::alias_of(id->delivery_id), id->digest);
     return verdict;
   }
   appender_.add_key(entry.id(), message.digest);

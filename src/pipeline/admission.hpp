@@ -24,6 +24,7 @@ struct SourceBatch {
   std::vector<core::SeenRow> seen{};
   /// Called after the commit, with the number of all duplicates.
   std::function<void(const SourceBatch&, std::uint64_t)> committed{};
+  std::uint64_t control_events = 0;
   // In a cluster.
   std::shared_ptr<Lease> lease{};
   std::shared_ptr<GroupFilter> group{};

@@ -57,7 +57,7 @@ void Appender::add_batch(std::shared_ptr<const core::Batch> batch, const Spans& 
     begin_row(std::move(batch), targets, hops);
   } else {
     auto& merged = open_batch(targets, hops);
-    for (std::size_t i = 0; i < batch->size(); ++i) merged.add_encoded(batch->encoded(i));
+    for (std::size_t i = 0; i < batch->size(); ++i) merged.add((*batch)[i]);
   }
   for (const auto [low, high] : spans.all()) spans_.add(low), spans_.add(high);
 }

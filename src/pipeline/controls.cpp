@@ -120,6 +120,24 @@ Result<std::vector<std::string>> Pipeline::retry_now(const std::string& name) {
   return labels;
 }
 
+Result<void> Pipeline::reset_tables(const std::string& label, const std::vector<std::string>& tables) {
+  std::lock_guard lock(impl_->administration);
+  const auto found = std::ranges::find(impl_->sources, label, [](auto& source) { return source.spec.identity.label; });
+  if (found == impl_->sources.end()) return impl_->unknown_endpoint(label);
+  const auto source = *found;
+  if (!source.spec.reset_table) return core::conflict(label + " cannot read single tables again: reset all of it");
+  return impl_->change_sources({source.id}, [&]() -> Result<core::Transaction> {
+    FLEXI_TRY(const auto stored, impl_->environment.journal.load());
+    core::Transaction transaction{.sources = {*std::ranges::find(stored.sources, source.id, &core::SourceRow::id)}};
+    auto& checkpoint = transaction.sources.front().checkpoint;
+    for (const auto& table : tables) {
+      FLEXI_TRY(checkpoint, source.spec.reset_table(checkpoint, table));
+    }
+    for (const auto& table : tables) impl_->environment.log.info("a table is read again", {{"label", label}, {"table", table}});
+    return transaction;
+  });
+}
+
 Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
   std::lock_guard lock(impl_->administration);
   const auto found = std::ranges::find(impl_->sources, label, [](auto& source) { return source.spec.identity.label; });

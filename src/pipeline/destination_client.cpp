@@ -11,8 +11,9 @@
 #include <unordered_set>
 #include <vector>
 
+#include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
-#include "pipeline/cell_hop.hpp"
+#include "pipeline/batch_size.hpp"
 #include "runtime/async/completion.hpp"
 
 namespace flexi::pipeline {
@@ -33,7 +34,7 @@ class DestinationClient final : public core::Client {
     request.payload = core::Json{};
     auto id = id_of(request);
     Call call{.id = std::move(id), .request = std::move(request), .content = std::move(content), .hops = std::move(context.hops)};
-    call.cells = CellHop::take_from(call.hops);
+    call.cells = drivers::wire::CellHop::take_from(call.hops);
     auto start = [this, &call](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
       call.completion = std::move(completion);
       enqueue(std::move(call));
@@ -56,7 +57,7 @@ class DestinationClient final : public core::Client {
     core::Request request;  ///< without its payload
     drivers::wire::Content content;
     std::string hops;
-    CellHop cells{};
+    drivers::wire::CellHop cells{};
     std::string header_buffer{};
     std::shared_ptr<runtime::Completion<core::Reply>> completion{};
   };
@@ -120,7 +121,11 @@ class DestinationClient final : public core::Client {
   core::Result<void> deliver_some(Calls& calls) {
     auto records = batch_of(calls);
     set_in_delivery(calls.size());
+    const auto started = SteadyClock::now();
     auto result = call_destination({.records = records, .action = action_, .label = calls.front().request.action});
+    std::size_t bytes = 0;
+    for (const auto& outgoing : records) bytes += outgoing.record.value_bytes().size();
+    size_.report(bytes, SteadyClock::now() - started, result);
     set_in_delivery(0);
     if (result && std::none_of(records.begin(), records.end(), [](auto& record) { return record.finished(); }))
       return core::unavailable(name_ + " accepted no message");
@@ -137,7 +142,7 @@ class DestinationClient final : public core::Client {
     std::unordered_set<std::string_view> ids;
     std::size_t bytes = 0;
     for (auto& call : calls) {
-      if (records.size() >= destination_->max_batch_records() || bytes >= kMaxDeliveryBytes || !ids.insert(call.id).second) break;
+      if (records.size() >= destination_->max_batch_records() || (!records.empty() && bytes >= size_.bytes()) || !ids.insert(call.id).second) break;
       bytes += call.content.bytes.size();
       call.header_buffer.clear();
       records.push_back({.record = drivers::wire::view_of(call.content, call.header_buffer),
@@ -217,6 +222,7 @@ class DestinationClient final : public core::Client {
   std::size_t in_delivery_ = 0;
   SteadyClock::time_point busy_since_{};
   bool stopping_ = false;
+  BatchSize size_{kMaxDeliveryBytes};
   std::thread thread_;  ///< started by the first call
 };
 

@@ -3,6 +3,7 @@
 
 #include "core/shared_journal.hpp"
 #include "pipeline/scheduler.hpp"
+#include "pipeline/server_slots.hpp"
 #include "pipeline/spec.hpp"
 #include "runtime/telemetry/log_sink.hpp"
 #include "runtime/telemetry/metrics.hpp"
@@ -25,6 +26,7 @@ struct Environment {
   Limits limits{};
   core::SharedJournal* shared = nullptr;  ///< `journal`, if other processes use it too
   ClusterOptions cluster{};
+  std::shared_ptr<ServerSlots> server_slots = std::make_shared<ServerSlots>();
 
   /// @return the rows that a shared journal has changed, for Flow::apply()
   core::Result<core::Journal::Snapshot> commit(const core::Transaction& transaction) const {

@@ -2,7 +2,9 @@
 #include "pipeline/flow.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "pipeline/generation.hpp"
 #include "pipeline/progress.hpp"
 
 namespace flexi::pipeline {
@@ -106,13 +108,21 @@ std::int64_t Flow::least_pending_bytes() const {
   const auto inputs = input_cursors();
   std::lock_guard lock(mutex_);
   auto least = std::numeric_limits<std::int64_t>::max();
-  for (const auto id : inputs) least = std::min(least, cursors_.at(id).row.counts.pending_bytes);
+  for (const auto id : inputs)
+    if (std::ranges::count(collecting_, id) == 0) least = std::min(least, cursors_.at(id).row.counts.pending_bytes);
   return least;
+}
+
+void Flow::set_collecting(core::RowId cursor, bool collecting) {
+  std::lock_guard lock(mutex_);
+  std::erase(collecting_, cursor);
+  if (collecting) collecting_.push_back(cursor);
 }
 
 Result<std::unique_ptr<core::SharedJournal::Lock>> Flow::lock_journal() {
   if (!environment_.shared) return nullptr;
   FLEXI_TRY(auto lock, environment_.shared->lock({&id_, 1}));
+  if (lock->state.flows.empty() || !has_generation(lock->state, generation_of(row().version))) return other_generation();
   apply({}, lock->state);
   return lock;
 }
@@ -139,6 +149,22 @@ void Flow::apply(const core::Transaction& transaction, const core::Journal::Snap
   }
   for (auto& task : with_work) task->wake();
   notify();
+}
+
+bool Flow::reset(std::uint64_t generation, const core::Journal::Snapshot& stored) {
+  std::lock_guard lock(mutex_);
+  const auto former = std::exchange(cursors_, {});
+  const auto shift = (generation - generation_of(row_.version)) << core::SharedJournal::kGenerationShift;
+  row_ = {.id = id_, .version = generation << core::SharedJournal::kGenerationShift};
+  cache_.clear();
+  cached_bytes_ = 0;
+  Tasks unused;  // configuring the flow wakes its writer
+  replace_rows(stored, unused);
+  ++version_;
+  return std::ranges::any_of(former, [&](const auto& entry) {
+    const auto found = cursors_.find(entry.first);
+    return found == cursors_.end() || found->second.row.version < entry.second.row.version + shift;
+  });
 }
 
 void Flow::apply_changes(const core::Transaction& transaction, Tasks& with_work) {
@@ -168,15 +194,14 @@ void Flow::apply_changes(const core::Transaction& transaction, Tasks& with_work)
 }
 
 bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work) {
-  constexpr int kShift = core::SharedJournal::kGenerationShift;
+  const auto generation = generation_of(row_.version);
   bool replaced = false;
   for (const auto& row : changed.flows) {
-    if (row.id != id_ || row.version <= row_.version) continue;
-    if (row.version >> kShift != row_.version >> kShift) cache_.clear(), cached_bytes_ = 0;  // the offsets may be used again
+    if (row.id != id_ || row.version <= row_.version || generation_of(row.version) != generation) continue;
     row_ = row, replaced = true;
   }
   for (const auto& row : changed.cursors) {
-    if (row.flow != id_) continue;
+    if (row.flow != id_ || generation_of(row.version) != generation) continue;
     auto& [known, task, next] = cursors_[row.id];
     if (row.version <= known.version) continue;
     if (task && (row.end > known.end || row.paused != known.paused)) with_work.push_back(task);

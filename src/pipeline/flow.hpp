@@ -50,6 +50,8 @@ class Flow {
   QuotaStatus quota() const;
   /// The backlog of the input cursor that is furthest ahead.
   std::int64_t least_pending_bytes() const;
+  /// Leaves a cursor out of least_pending_bytes(), because it lets its backlog grow on purpose.
+  void set_collecting(core::RowId cursor, bool collecting);
   /// Counts records that wait for a commit towards the quota; negative numbers release them.
   void reserve(std::int64_t messages, std::int64_t bytes) { reserved_messages_ += messages, reserved_bytes_ += bytes; }
   /// Increases with every transaction.
@@ -64,6 +66,9 @@ class Flow {
   /// Takes over this flow's part of a committed transaction, and wakes those whom it concerns.
   /// @param changed rows of a shared journal, which replace older ones
   void apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed);
+  /// Replaces the mirror with the rows of a later generation, which may lack this flow. Requires the write lock, and that it has no senders.
+  /// @return whether commits that the mirror had seen are missing
+  bool reset(std::uint64_t generation, const core::Journal::Snapshot& stored);
 
   /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is none
   core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
@@ -102,7 +107,8 @@ class Flow {
   std::atomic<std::int64_t> reserved_messages_ = 0, reserved_bytes_ = 0;
   std::atomic<std::uint64_t> version_ = 0;
 
-  mutable std::mutex mutex_;  ///< the next five members
+  mutable std::mutex mutex_;  ///< the next six members
+  Targets collecting_;
   std::shared_ptr<Scheduler::Task> writer_;
   core::FlowRow row_;
   std::map<core::RowId, Cursor> cursors_;

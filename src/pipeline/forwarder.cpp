@@ -22,14 +22,17 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
                     .origin = input.origin,
                     .cell_format = output.is_csv_row ? input.cell_format : "",
                     .input_id = by_id ? input.text_id : std::string_view(digits.data(), digits.size()),
+                    .schema = output.schema,
+                    .is_control = input.is_control,
                     .accepted_at = input.accepted_at,
                     .traceparent = input.traceparent,
                     .caller = input.caller,
                     .hops = by_id ? input.hops : ""};
   entry.position_id = {by_id ? output_position(input.text_id) : input.position_id.position, output_checksum(producer_, entry.input_id, 0, output.record)};
   // Only equal outputs are numbered, so that one keeps its id if changed steps add or drop others.
-  if (index == 0) occurrences_.clear();
-  if (const auto earlier = occurrences_[entry.position_id.checksum]++; earlier > 0)
+  if (index == 0) first_checksum_ = entry.position_id.checksum;
+  if (index == 1) occurrences_ = {{first_checksum_, 1}};
+  if (const auto earlier = index == 0 ? 0 : occurrences_[entry.position_id.checksum]++; earlier > 0)
     entry.position_id.checksum = output_checksum(producer_, entry.input_id, earlier, output.record);
   if (by_id) {
     entry.position_id.write(digits.data());
@@ -45,7 +48,7 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
   part.batch->add(entry);
   if (!by_id) part.spans.add(entry.position_id.position);
   size_ += 1;
-  bytes_ += part.batch->encoded(part.batch->size() - 1).size();
+  bytes_ += part.batch->entry_bytes(part.batch->size() - 1);
 }
 
 core::Result<void> Forwarder::commit(Flow& from, core::Transaction& transaction) const {

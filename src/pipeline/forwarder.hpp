@@ -37,7 +37,8 @@ class Forwarder {
   const bool is_steps_;
   const std::string producer_;
   std::vector<Part> parts_;
-  std::map<std::uint64_t, std::uint64_t> occurrences_;  ///< of each content among the outputs of the current input
+  std::map<std::uint64_t, std::uint64_t> occurrences_;  ///< of each content among the outputs of the current input, once it has two
+  std::uint64_t first_checksum_ = 0;
   std::size_t size_ = 0, bytes_ = 0;
 };
 

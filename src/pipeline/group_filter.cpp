@@ -29,10 +29,10 @@ std::shared_ptr<const core::Batch> GroupFilter::without_redeliveries(const core:
   for (std::size_t i = 0; !ids_.empty() && i < batch.size(); ++i) {
     const auto entry = batch[i];
     if (!entry.text_id.empty() || !ids_.contains(entry.position_id)) {
-      if (rest) rest->add_encoded(batch.encoded(i));
+      if (rest) rest->add(batch[i]);
     } else if (!rest) {
       rest = std::make_shared<core::Batch>();
-      for (std::size_t earlier = 0; earlier < i; ++earlier) rest->add_encoded(batch.encoded(earlier));
+      for (std::size_t earlier = 0; earlier < i; ++earlier) rest->add(batch[earlier]);
     }
   }
   return rest;

@@ -2,6 +2,7 @@
 #include "pipeline/membership.hpp"
 
 #include "pipeline/assignment.hpp"
+#include "pipeline/generation.hpp"
 
 namespace flexi::pipeline {
 
@@ -24,9 +25,11 @@ std::string new_node_id(const Environment& environment) {
 
 Membership::Membership(const Environment& environment, Hooks hooks)
     : environment_(environment), hooks_(std::move(hooks)), id_(new_node_id(environment)), self_{id_, environment.cluster.name},
-      task_(environment.scheduler.create_task("membership", [this] { return step(); })) {}
+      task_(environment.scheduler.create_dedicated_task("membership", [this] { return step(); })) {}
 
 milliseconds Membership::heartbeat_interval() const { return std::min(environment_.cluster.lease / 6, milliseconds(1000)); }
+
+std::uint64_t Membership::generation() const { return generation_of(std::max<std::int64_t>(configuration_, 0)); }
 
 Timestamp Membership::step() {
   auto done = poll();
@@ -45,6 +48,8 @@ Result<void> Membership::poll() {
   if (!polled) return set_outage(polled.error()), polled.error();
   const auto& changes = polled.value();
   if (!changes.state.flows.empty() || !changes.state.cursors.empty()) hooks_.adopt(changes.state), is_active_ = true;
+  // Restored members look as if they had expired long ago.
+  if (generation_of(changes.configuration) != generation()) connected_since_ = environment_.scheduler.now();
   if (configuration_.exchange(changes.configuration) != changes.configuration) hooks_.changed();
   if (changes.membership == membership_ && !outage()) return core::ok();
   FLEXI_TRY(send_heartbeat());

@@ -44,6 +44,8 @@ class Membership {
   std::shared_ptr<const core::Members> members() const;
   /// Changes::configuration of the last poll.
   std::int64_t configuration() const { return configuration_; }
+  /// Of the journal, as of the last poll.
+  std::uint64_t generation() const;
   /// Why the last poll or heartbeat failed.
   std::optional<core::Error> outage() const;
 

@@ -50,6 +50,7 @@ void OutgoingBatch::reset(std::string_view action, const DestinationSpec& destin
 
 Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::Offset offset) {
   if (!entry.defect.empty()) return core::invalid_argument(std::string(entry.defect));
+  if (entry.is_control && !(destination_->ordered && destination_->ordered->takes_control_events())) return Added::filtered;
   auto id = entry.text_id;
   if (id.empty()) {
     char* digits = position_ids_.data() + records_.size() * core::PositionId::kDigits;
@@ -63,7 +64,7 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
 
   auto record = entry.record;
   std::string_view target;
-  if (entry.is_payload || destination_->shape || destination_->target) {
+  if (!entry.is_control && (entry.is_payload || destination_->shape || destination_->target)) {
     auto plain = entry;
     FLEXI_TRY(unwrap(plain, texts_));
     const std::string_view label = destination_->identity.label;
@@ -88,7 +89,9 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
                       .message_id = id,
                       .hops = entry.hops,
                       .cell_format = entry.cell_format,
-                      .target = target});
+                      .target = target,
+                      .schema = !entry.schema.empty() && record.value == entry.record.value ? entry.schema : "",
+                      .is_control = entry.is_control});
   return Added::yes;
 }
 
@@ -97,13 +100,14 @@ Result<void> OutgoingBatch::deliver(std::string_view writer) {
   const auto& identity = destination_->identity;
   const auto checkpoint = destination_->target ? destination_->ordered->checkpoint() : "";
   try {
-    FLEXI_TRY(destination_->ordered->deliver({records_, action_, identity.label, writer}));
+    FLEXI_TRY(destination_->ordered->deliver({records_, destination_->owner.empty() ? action_ : destination_->owner, identity.label, writer}));
   } catch (const std::exception& exception) {
     auto error = core::internal("internal error", exception.what());
     error.sent = core::Sent::maybe;
     return error;
   }
   if (destination_->target && destination_->ordered->checkpoint() != checkpoint) return core::ok();
+  if (destination_->ordered->takes_control_events()) return core::ok();  // a migration may take many deliveries
   if (std::none_of(records_.begin(), records_.end(), [](auto& record) { return record.finished(); }))
     return core::unavailable(identity.display + " took no record");
   return core::ok();

@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <set>
 
+#include "drivers/wire/cell_hop.hpp"
+#include "drivers/wire/query_id.hpp"
+#include "pipeline/generation.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/lineage.hpp"
 #include "pipeline/pipeline_impl.hpp"
@@ -13,6 +16,7 @@
 namespace flexi::pipeline {
 
 using core::Result;
+using drivers::wire::QueryId;
 
 namespace {
 
@@ -50,6 +54,7 @@ void Pipeline::Impl::apply(const core::Transaction& transaction, const core::Jou
   for (auto row : environment.shared ? changed.flows : transaction.flows) {
     if (std::shared_lock lock(mutex); flows.contains(row.id)) continue;
     std::unique_lock lock(mutex);
+    if (generation_of(row.version) != generation) continue;
     if (auto& added = flows[row.id]; !added) added = std::make_unique<RunningFlow>(environment, metrics, std::move(row));
   }
   for (auto* each : all_flows()) each->flow.apply(transaction, changed);
@@ -64,6 +69,7 @@ Result<void> Pipeline::Impl::commit(const core::Transaction& transaction) {
 Result<std::unique_ptr<core::SharedJournal::Lock>> Pipeline::Impl::lock_journal(const std::vector<core::RowId>& ids) {
   if (!environment.shared) return nullptr;
   FLEXI_TRY(auto lock, environment.shared->lock(ids));
+  if (lock->state.flows.size() < std::set(ids.begin(), ids.end()).size() || !has_generation(lock->state, generation)) return other_generation();
   apply({}, lock->state);
   return lock;
 }
@@ -217,6 +223,7 @@ void Pipeline::stop_sources() {
   if (std::exchange(impl_->stopped, true)) return;
   for (const auto& [id, reader] : impl_->readers) reader->request_stop();
   for (const auto& [id, reader] : impl_->readers) reader->stop();
+  for (const auto& [cursor, sender] : impl_->senders) sender->end_input();
   if (impl_->supervisor) impl_->supervisor->wake();
 }
 
@@ -244,11 +251,11 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   const auto* payload = request.payload.get_if<core::Json>();
   if (!payload || !runtime::is_utf8(payload->text)) return done(core::invalid_argument("the payload of " + request.action + " must be JSON in UTF-8"));
   if (context.expired()) return done(runtime::cancelled_error(core::Sent::no));
-  if (const auto outage = impl_->supervisor ? impl_->supervisor->outage() : std::nullopt) return done(*outage);
   if (request.id.empty()) request.id = core::MessageId::generate();
 
   const auto digest = payload_digest(*payload);
   std::shared_lock lock(impl_->mutex);
+  if (const auto outage = impl_->supervisor ? impl_->supervisor->outage() : std::nullopt) return done(*outage);
   const auto running = impl_->configured.find(request.action);
   if (running == impl_->configured.end()) return done(core::unavailable("nothing takes messages of " + request.action + " any more"));
   const auto scope = request.id_from_caller ? running->second->flow.row().first_action : "";
@@ -256,18 +263,22 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   const auto traceparent = context.trace.to_traceparent();
   if (const auto& host = running->second->origin_host; !host.empty()) core::append_header(request.origin, {.name = "host", .value = host});
   if (!impl_->environment.journal.has_extended_entries()) request.origin.clear();
+  auto hops = context.hops;
+  const auto cells = drivers::wire::CellHop::take_from(hops);
   const core::Entry entry{
       .record = {.value = payload->text},
       .text_id = request.id.str(),
       .id_from_caller = request.id_from_caller,
       .key_scope = scope,
       .is_payload = true,
+      .is_csv_row = cells.is_csv_row,
       .origin = {request.origin},
+      .cell_format = impl_->environment.journal.has_extended_entries() ? std::string_view(cells.cell_format) : "",
       .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
       .expires_at = request.ack == core::Ack::stored ? now + std::min(context.remaining(), impl_->environment.limits.max_wait) : core::Timestamp{},
       .traceparent = traceparent,
       .caller = context.caller,
-      .hops = context.hops};
+      .hops = hops};
   CallerMessage message{entry.encode(), digest, request.deliver_at, done};
   if (const auto queued = running->second->writer.publish(std::move(message)); !queued) done(queued.error());
 }
@@ -340,10 +351,24 @@ Result<std::vector<MessageDetails>> Pipeline::Impl::find_messages(const core::Me
   for (const auto& row : spans) candidates.insert(row.flow);
 
   std::vector<MessageDetails> all;
-  for (const auto candidate : candidates) {
-    FLEXI_TRY(auto message, find_flow_message(flow(candidate), id, spans, detail));
+  const auto add_message = [&](core::RowId candidate, const core::MessageId& wanted) -> Result<void> {
+    FLEXI_TRY(auto message, find_flow_message(flow(candidate), wanted, spans, detail));
     FLEXI_TRY(add_outputs(message, flow(candidate), [this](core::RowId other) -> const Flow& { return flow(other); }));
     if (!message.destinations.empty()) all.push_back(std::move(message));
+    return core::ok();
+  };
+  for (const auto candidate : candidates) {
+    FLEXI_TRY(add_message(candidate, id));
+  }
+
+  // A hook's delivery id stands for the newest message that has it with a query.
+  const auto alias = QueryId::alias_of(text);
+  const std::string_view alias_view = alias;
+  FLEXI_TRY(const auto aliases, journal.find_keys(0, {&alias_view, 1}));
+  for (auto row = aliases.rbegin(); row != aliases.rend(); ++row) {
+    if (!candidates.insert(row->flow).second) continue;
+    FLEXI_TRY(const auto full_id, core::MessageId::parse(QueryId{.delivery_id = text, .digest = row->digest}.str()));
+    FLEXI_TRY(add_message(row->flow, full_id));
   }
   return all;
 }

@@ -61,6 +61,8 @@ class Pipeline {
   core::Result<std::vector<std::string>> retry_now(const std::string& name);
   /// Makes a source read from its beginning.
   core::Result<void> reset_source(const std::string& label, bool new_ids);
+  /// Makes a change source take a new snapshot of these tables.
+  core::Result<void> reset_tables(const std::string& label, const std::vector<std::string>& tables);
 
   // As in core::DeadLetters. An action is a destination's label, or a plain name for all of that action's destinations.
   core::Result<core::DeadLetterPage> list_dead_letters(unsigned limit, const std::string& cursor);

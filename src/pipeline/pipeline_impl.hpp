@@ -3,6 +3,7 @@
 
 // The state behind Pipeline, shared by the files that implement it.
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -83,6 +84,7 @@ struct Pipeline::Impl {
 
   mutable std::shared_mutex mutex;  ///< the remaining members change only under this and, except for `flows`, `administration`
   std::string epoch;
+  std::atomic<std::uint64_t> generation = 0;  ///< of `flows`; see generation.hpp
   std::map<core::RowId, std::unique_ptr<RunningFlow>> flows;
   std::map<std::string, RunningFlow*, std::less<>> configured;
   std::map<core::RowId, std::unique_ptr<Sender>> senders;

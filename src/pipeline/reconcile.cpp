@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "pipeline/address_book.hpp"
 #include "pipeline/progress.hpp"
 
 namespace flexi::pipeline {
@@ -42,7 +43,7 @@ bool is_on_same_host(const DestinationSpec&, const core::CursorRow&) { return tr
 class Reconciler {
  public:
   Reconciler(core::Journal& journal, core::Journal::Snapshot stored, const SourceChoices& choices, const OtherProcesses& others)
-      : journal_(journal), stored_(std::move(stored)), choices_(choices), others_(others) {
+      : journal_(journal), stored_(std::move(stored)), choices_(choices), others_(others), addresses_(stored_.sources) {
     for (const auto& row : stored_.flows) last_id_ = std::max(last_id_, row.id);
     for (const auto& row : stored_.cursors) last_id_ = std::max(last_id_, row.id);
     for (const auto& row : stored_.sources) last_id_ = std::max(last_id_, row.id);
@@ -66,6 +67,7 @@ class Reconciler {
         result_.actions[i].sources.push_back(std::move(source));
       }
     retire_unclaimed();
+    addresses_.stage(result_.changes);
     return std::move(result_);
   }
 
@@ -77,9 +79,41 @@ class Reconciler {
 
   core::FlowRow* former_flow(const FlowSpec& spec) { return configured_.contains(spec.renamed_from) ? nullptr : find_flow(spec.renamed_from); }
 
+  /// The offsets of a shared journal need not begin at 0.
+  bool is_unused(const core::FlowRow& flow) const {
+    if (!others_.is_cluster) return flow.end == 0;
+    return std::ranges::none_of(stored_.cursors, [&flow](auto& row) { return row.flow == flow.id && (row.end > 0 || row.counts.accepted > 0); });
+  }
+
+  /// Numbers the addresses if they differ. @return whether the endpoint keeps the stored one, because another process names a newer one than `own`
+  bool keeps_address(core::RowId endpoint, const EndpointIdentity& stored, const EndpointIdentity& own) {
+    const bool differs = others_.is_cluster && stored.address != own.address;
+    for (const auto* identity : {&stored, &own})
+      if (differs && !addresses_.number_of(endpoint, *identity)) addresses_.add(endpoint, *identity, ++last_id_);
+    if (const auto number = addresses_.number_of(endpoint, own)) result_.addresses.push_back(*number);
+    if (!differs || addresses_.may_replace(endpoint, stored, own, others_)) return false;
+    result_.notes.push_back(own.label + ": another process has newer settings for it, so these apply only once no such process is left");
+    return true;
+  }
+
+  /// During a rolling update, a second cursor for another spelling of the host would deliver everything twice.
+  void match_changed_hosts(const std::vector<DestinationSpec>& destinations, core::RowId flow, std::vector<const core::CursorRow*>& matches) {
+    for (std::size_t i = 0; others_.is_cluster && i < destinations.size(); ++i) {
+      if (matches[i]) continue;
+      // Several such destinations are paired in their order.
+      const auto row = std::ranges::find_if(stored_.cursors, [&](auto& each) {
+        return each.flow == flow && !each.parked && each.identity.name.empty() && !claimed_.contains(each.id) && others_.configured.contains(each.id) &&
+               differs_only_in_hosts(each.identity.address, destinations[i].identity.address);
+      });
+      if (row == stored_.cursors.end()) continue;
+      matches[i] = &*row;
+      claimed_.insert(row->id);
+    }
+  }
+
   core::FlowRow match_flow(const FlowSpec& spec) {
     auto *own = find_flow(spec.action), *former = former_flow(spec);
-    if (former && (!own || own->end == 0)) {
+    if (former && (!own || is_unused(*own))) {
       // `renamed_from` may have been added after a first start under the new name, which left an unused flow.
       if (own) own->action.clear(), result_.changes.flows.push_back(*own);
       former->action = spec.action;
@@ -109,6 +143,8 @@ class Reconciler {
     by([](auto& spec, auto& stored) { return stored.name == spec.identity.name && (!stored.name.empty() || stored.address == spec.identity.address); });
     by([](auto& spec, auto& stored) { return answers_to(stored, spec.renamed_from); });
     by([](auto& spec, auto& stored) { return stored.address == spec.identity.address; });
+    if (others_.is_cluster)
+      claim(specs, rows, matches, [&](auto& spec, auto& row) { return row.flow == flow && addresses_.number_of(row.id, spec.identity).has_value(); });
     return matches;
   }
 
@@ -131,11 +167,13 @@ class Reconciler {
       return has_base(row) && row.identity.name.empty() && is_only(&EndpointIdentity::base, identity) &&
              std::count_if(stored_.cursors.begin(), stored_.cursors.end(), has_base) == 1;
     });
+    match_changed_hosts(destinations, flow.id, matches);
 
     std::vector<core::RowId> cursors;
     for (std::size_t i = 0; i < destinations.size(); ++i) {
       auto identity = destinations[i].identity;
       const auto* row = matches[i];
+      if (row && keeps_address(row->id, row->identity, identity)) identity = row->identity;
       // A file stays on the host that began it.
       if (row && row->identity.address == identity.address && !row->identity.host.empty() && !identity.host.empty()) identity.host = row->identity.host;
       cursors.push_back(row ? row->id : ++last_id_);
@@ -156,15 +194,24 @@ class Reconciler {
     if (const auto* former = former_flow(spec)) matches = match_endpoints(spec.sources, stored_.sources, former->id, std::move(matches));
   }
 
+  void change_identity(core::SourceRow& row, const SourceSpec& spec) {
+    const auto& identity = spec.identity;
+    const bool has_moved = row.identity.address != identity.address;
+    const auto saved = has_moved && others_.is_cluster ? addresses_.exchange_position(row, spec) : std::nullopt;
+    if (saved || row.identity.kind != identity.kind) row.checkpoint = saved.value_or("");
+    if (saved) result_.notes.push_back(identity.label + ": it has returned to an earlier address, and resumes at its position there");
+    else if (has_moved)
+      result_.notes.push_back(identity.label + ": its address has changed; it resumes if that is the same file, table or stream, and otherwise starts afresh");
+    row.identity = identity;
+  }
+
   Result<Reconciliation::Source> resolve_source(const FlowSpec& action, const SourceSpec& spec, core::RowId flow, const core::SourceRow* match) {
     const auto& identity = spec.identity;
     if (match) {
       auto row = *match;
-      if (row.identity.kind != identity.kind) row.checkpoint.clear();
-      if (row.identity.address != identity.address)
-        result_.notes.push_back(identity.label +
-                                ": its address has changed; it resumes if that is the same file, table or stream, and otherwise starts afresh");
-      row.flow = flow, row.identity = identity, row.retired = false;
+      if (!keeps_address(row.id, row.identity, identity)) change_identity(row, spec);
+      row.flow = flow;
+      row.retired = false;
       if (row != *match) result_.changes.sources.push_back(row);
       return Reconciliation::Source{std::move(row)};
     }
@@ -233,6 +280,7 @@ class Reconciler {
   core::Journal::Snapshot stored_;
   const SourceChoices& choices_;
   const OtherProcesses& others_;
+  AddressBook addresses_;
   std::set<std::string> configured_;
   std::set<core::RowId> claimed_, awaited_;
   core::RowId last_id_ = 0;

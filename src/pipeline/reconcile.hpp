@@ -29,6 +29,7 @@ struct Reconciliation {
   std::vector<Action> actions{};  ///< parallel to the specs
   core::Transaction changes{};
   std::vector<std::string> notes{};
+  std::vector<core::RowId> addresses{};  ///< the numbers of those that the specs name; see AddressBook
 };
 
 /// An operator's decisions: the label of a waiting source, and that of the source it continues, or "" to start afresh.
@@ -38,6 +39,8 @@ using SourceChoices = std::map<std::string, std::string>;
 struct OtherProcesses {
   std::set<core::RowId> configured{};
   std::string own_host{};  ///< sources that belong to any other host are theirs too
+  std::set<core::RowId> offered{};
+  bool is_cluster = false;
 };
 
 core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices, const OtherProcesses& others);

@@ -13,6 +13,15 @@ void visit_fields(SourceStatus& row, auto visit) {
   visit(row.action), visit(row.source), visit(row.label), visit(row.state), visit(row.reason), visit(row.committed), visit(row.duplicates);
   visit(row.last_loss), visit(row.last_loss_at), visit(row.is_input_wrong), visit(row.done), visit(row.total), visit(row.lag), visit(row.position);
   visit(row.retained_bytes);
+  visit(row.tables);
+}
+
+void visit_fields(core::TableProgress& row, auto visit) {
+  visit(row.name);
+  visit(row.state);
+  visit(row.copied_rows);
+  visit(row.estimated_rows);
+  visit(row.changes);
 }
 
 void visit_fields(DestinationStatus& row, auto visit) {
@@ -24,6 +33,7 @@ struct FieldWriter {
   void operator()(const std::string& text) const { core::append_sized(out, text); }
   void operator()(core::Timestamp time) const { core::append_varint(out, core::to_unix_micros(time)); }
   void operator()(std::optional<std::uint64_t> number) const { core::append_varint(out, number ? *number + 1 : 0); }
+  void operator()(const std::vector<core::TableProgress>& tables) const;
   void operator()(auto number) const { core::append_varint(out, static_cast<std::uint64_t>(number)); }
 };
 
@@ -34,6 +44,7 @@ struct FieldReader {
   void operator()(std::optional<std::uint64_t>& number) const {
     if (const auto stored = in.varint(); stored > 0) number = stored - 1;
   }
+  void operator()(std::vector<core::TableProgress>& tables) const;
   template <class Number>
   void operator()(Number& number) const {
     number = static_cast<Number>(in.varint());
@@ -60,6 +71,12 @@ std::vector<Row> read_report_rows(core::ByteReader& report) {
   }
   return rows;
 }
+
+void FieldWriter::operator()(const std::vector<core::TableProgress>& tables) const {
+  append_report_rows(out, tables, [](auto&) { return false; });
+}
+
+void FieldReader::operator()(std::vector<core::TableProgress>& tables) const { tables = read_report_rows<core::TableProgress>(in); }
 
 bool has_reader(const SourceStatus& row) { return row.state != SourceStatus::State::waiting && row.state != SourceStatus::State::paused; }
 
@@ -91,6 +108,7 @@ std::string encode_report(const Status& local) {
   std::string out;
   append_report_rows(out, local.sources, [](auto& row) { return !has_reader(row); });
   append_report_rows(out, local.destinations, [](auto& row) { return row.owner.empty() || row.parked; });
+  core::append_sized(out, local.outage);
   return out;
 }
 
@@ -103,6 +121,7 @@ void merge_reports(Status& local, const core::Members& members, const core::Node
     core::ByteReader report(node.report);
     for (auto& row : read_report_rows<SourceStatus>(report)) row.owner = node.name, merge_source(local.sources, std::move(row));
     for (auto& row : read_report_rows<DestinationStatus>(report)) merge_destination(local.destinations, std::move(row), node.name);
+    if (local.outage.empty()) local.outage = report.sized();
   }
 }
 

@@ -24,16 +24,25 @@ class Scheduler {
     virtual void wake() = 0;
     /// Waits for a running step; no other follows. The destructor does the same.
     virtual void stop() = 0;
+    /// Whether it cannot run, because the system refuses another thread.
+    virtual bool lacks_thread() const { return false; }
   };
 
   virtual ~Scheduler() = default;
   /// @param name a literal of at most 15 characters, for debuggers and profilers
   virtual std::unique_ptr<Task> create_task(const char* name, Step step) = 0;
+  /// For a step that runs indefinitely, or must never wait behind others.
+  virtual std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) { return create_task(name, std::move(step)); }
+  /// Whether the system has just refused a thread.
+  virtual bool lacks_threads() const { return false; }
   virtual core::Timestamp now() const = 0;
   virtual std::uint64_t random() = 0;
 };
 
-/// One thread per task, so that a blocked connector delays no other.
+inline constexpr const char* kThreadLimitMessage =
+    "the system allows no more threads; each source needs one. Raise the limit: pids in Compose, TasksMax in systemd, or `ulimit -u`";
+
+/// Tasks share threads, and a blocked one delays no other.
 std::unique_ptr<Scheduler> make_thread_scheduler();
 
 }  // namespace flexi::pipeline

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
 #include "expressions/escaped_names.hpp"
 #include "pipeline/shape_warnings.hpp"
@@ -103,18 +104,23 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
   return std::optional(record);
 }
 
-Result<std::optional<core::Json>> Shape::apply(const core::Request& request) const {
+namespace {
+
+Result<std::optional<core::Json>> shape_request(const Shape& shape, const core::Request& request, std::string hops) {
   auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
   FLEXI_TRY(auto content, drivers::wire::content_of(*payload));
   std::deque<std::string> texts;
-  const core::Entry entry{.record = drivers::wire::view_of(content, texts.emplace_back()), .text_id = request.id.str(), .accepted_at = request.accepted_at};
-  FLEXI_TRY(const auto shaped, evaluate(entry, request.action, texts));
+  const auto cells = drivers::wire::CellHop::take_from(hops);
+  const core::Entry entry{.record = drivers::wire::view_of(content, texts.emplace_back()),
+                          .text_id = request.id.str(),
+                          .is_csv_row = cells.is_csv_row,
+                          .cell_format = cells.cell_format,
+                          .accepted_at = request.accepted_at};
+  FLEXI_TRY(const auto shaped, shape.evaluate(entry, request.action, texts));
   if (!shaped) return std::optional<core::Json>();
   return std::optional(*shaped == entry.record ? *payload : drivers::wire::payload_of(*shaped));
 }
-
-namespace {
 
 class Shaped final : public core::Client {
  public:
@@ -122,7 +128,7 @@ class Shaped final : public core::Client {
       : shape_(std::move(shape)), inner_(std::move(inner)), filtered_(filtered) {}
 
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
-    FLEXI_CO_TRY(auto payload, shape_->apply(request));
+    FLEXI_CO_TRY(auto payload, shape_request(*shape_, request, context.hops));
     if (!payload) {
       filtered_.add();
       core::Reply reply;

@@ -29,9 +29,6 @@ class Shape {
   /// @return none if the record is left out; invalid_argument if an expression cannot read it
   core::Result<std::optional<core::Record>> evaluate(const core::Entry& entry, std::string_view label, std::deque<std::string>& texts) const;
 
-  /// @return the payload to deliver; none where the message is left out; invalid_argument where an expression can't read it
-  core::Result<std::optional<core::Json>> apply(const core::Request& request) const;
-
  private:
   struct Impl;
   explicit Shape(std::unique_ptr<Impl> impl);

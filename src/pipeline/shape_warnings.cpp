@@ -3,6 +3,7 @@
 
 #include <regex>
 
+#include "expressions/ambiguous_names.hpp"
 #include "expressions/json_parser.hpp"
 
 namespace flexi::pipeline {
@@ -72,6 +73,7 @@ ShapeWarnings::ShapeWarnings(const expressions::Expression* when, const expressi
       text_operand_ = std::move(operand).value();
   }
   if (shape) inspect_shape(*shape);
+  ambiguous_names_ = expressions::ambiguous_names((when ? when->text() : "") + "\n" + (shape ? shape->text() : ""));
 }
 
 void ShapeWarnings::inspect_shape(const expressions::Expression& shape) {
@@ -102,7 +104,10 @@ void ShapeWarnings::warn_once(std::atomic<bool>& warned, const std::string& warn
 
 bool ShapeWarnings::check_input(expressions::Document& document) {
   constexpr std::uint64_t kAlwaysChecked = 16, kSampleInterval = 1024;
-  if (const auto count = evaluations_.fetch_add(1, std::memory_order_relaxed); count >= kAlwaysChecked && count % kSampleInterval != 0) return false;
+  const auto count = evaluations_.fetch_add(1, std::memory_order_relaxed);
+  if (count >= kAlwaysChecked && count % kSampleInterval != 0) return false;
+  if (count == 0)
+    for (const auto& warning : expressions::ambiguity_warnings(ambiguous_names_, document)) warn_("in when or shape, " + warning);
   if (!text_operand_ || warned_of_operand_) return true;
   const auto json = text_operand_->evaluate(document);
   const auto operand = json ? parse_json(json.value().text, document.arena()) : json;

@@ -35,6 +35,7 @@ class ShapeWarnings {
   std::shared_ptr<const expressions::Expression> text_operand_;
   std::vector<Extraction> extractions_;
   std::vector<expressions::Path> fields_;
+  std::vector<std::string> ambiguous_names_;
   std::atomic<std::uint64_t> evaluations_ = 0;
   std::atomic<bool> warned_of_operand_ = false, warned_of_text_ = false, warned_of_null_ = false, warned_of_rounding_ = false;
 };

@@ -32,7 +32,7 @@ SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, Sour
       counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
                                             {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
       row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()), status_{flow_row_.action, spec_.identity.display, spec_.identity.label},
-      committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_task("source", [this] { return step(); })) {}
+      committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {}
 
 void SourceReader::request_stop() {
   stopping_ = true;
@@ -52,6 +52,10 @@ SourceStatus SourceReader::status() const {
     status.state = SourceStatus::State::failing;
     status.reason = partial_failure_;
     status.is_input_wrong = false;  // a copy must not end before the rest is read
+  }
+  if (task_->lacks_thread()) {
+    status.state = SourceStatus::State::failing;
+    status.reason = kThreadLimitMessage;
   }
   const auto checkpoint = committed_checkpoint_;
   lock.unlock();
@@ -86,8 +90,9 @@ Timestamp SourceReader::step() {
   if (ended_ || stopping_) return Scheduler::kAgain;
   const auto delay = kSourceBackoff.delay(++failures_);
   const auto& error = result.error();
+  if (spec_.on_failure) spec_.on_failure(error);
   std::lock_guard lock(mutex_);
-  environment_.log.write(status_.reason == error.message ? runtime::LogLevel::debug : runtime::LogLevel::warning, "a source can't be read",
+  environment_.log.write(spec_.on_failure || status_.reason == error.message ? runtime::LogLevel::debug : runtime::LogLevel::warning, "a source can't be read",
                          {{"source", status_.source},
                           {"action", status_.action},
                           {"because", error.message},
@@ -157,6 +162,8 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
   if (spec_.origin.sender) keep("sender", origin.sender);
   keep("host", spec_.origin.host);
   entry.origin.encoded = origin_;
+  entry.is_control = origin.is_control;
+  if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;
   if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
   else if (!std::exchange(warned_of_cell_format_, true))
     report_notice("warning: until all processes are upgraded, decimal, dates and null apply only if the destination's address has them too");
@@ -168,6 +175,7 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   if (has_position && origin.partition != partition_) partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
   core::Entry entry{.record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
   extend(entry, origin);
+  open_.control_events += origin.is_control;
   entry.position_id = has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
                                    : position_id(next_unnumbered_++, 0, record);
 
@@ -233,6 +241,7 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
     committed_checkpoint_ = batch.source.checkpoint;
     status_.committed += records;
     status_.duplicates += duplicates;
+    status_.control_events += batch.control_events;
   }
   counter_.add(static_cast<double>(records));
   committed_ += records;
@@ -289,6 +298,11 @@ void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
 void SourceReader::report_retained(std::uint64_t bytes) {
   std::lock_guard lock(mutex_);
   status_.retained_bytes = bytes;
+}
+
+void SourceReader::report_tables(std::span<const core::TableProgress> tables) {
+  std::lock_guard lock(mutex_);
+  status_.tables.assign(tables.begin(), tables.end());
 }
 
 void SourceReader::report_notice(std::string_view text) {

@@ -38,6 +38,7 @@ class SourceReader final : private core::Intake {
   bool flush(std::chrono::milliseconds timeout) override;
   std::string checkpoint() const override;
   bool needs_dedup_keys() const override { return write_through_ || row_.digest_ids_left > 0; }
+  bool needs_control_events() const override { return spec_.needs_control_events; }
   Member member() const override;
   bool sleep(std::chrono::milliseconds time) override;
   bool stopping() const override { return stopping_ || complete_; }
@@ -49,6 +50,7 @@ class SourceReader final : private core::Intake {
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
   void report_retained(std::uint64_t bytes) override;
+  void report_tables(std::span<const core::TableProgress> tables) override;
   void report_notice(std::string_view text) override;
   void report_partial_failure(std::string_view reason) override;
 

@@ -46,8 +46,10 @@ struct RequestPolicy {
   std::int64_t concurrency = 0;          ///< 0: Limits::concurrency
   double rate = 0;                       ///< requests per second; 0: no limit
   bool ordered = false;                  ///< as if all records had one key
-  std::size_t batch = 0;                 ///< the most records in one request, as JSON Lines and in order; 0: each record is a request
+  std::size_t batch = 0;                 ///< the most records in one request, in order; 0: each record is a request
   bool pauses_when_gone = true;          ///< false: a record that is answered with 410 is a dead letter
+  /// The body before and after the elements of a batch that is a JSON array. Empty: it is JSON Lines.
+  std::string array_prefix{}, array_suffix{};
 };
 
 struct DestinationSpec {
@@ -66,6 +68,8 @@ struct DestinationSpec {
   std::shared_ptr<core::Steps> steps{};
   std::string action{};  ///< its records become the input of that action
   Flow* into = nullptr;  ///< set by the pipeline: where these two append
+  std::string owner{};  ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
+  std::function<void(const core::Error&)> on_failure{};  ///< receives each new reason why `ordered` is down; null: the log does
 };
 
 /// What is stored of a record's origin, because an expression reads it.
@@ -92,6 +96,10 @@ struct SourceSpec {
   std::function<std::string(const std::string& checkpoint, const std::string& reader)> describe_position{};
   bool has_group = false;  ///< its server divides the records among several readers, so every process of a cluster runs one
   KeptOrigin origin{};
+  bool needs_control_events = false;
+  /// The checkpoint from which it takes a new snapshot of one table. Null: it reads no tables.
+  std::function<core::Result<std::string>(const std::string& checkpoint, const std::string& table)> reset_table{};
+  std::function<void(const core::Error&)> on_failure{};  ///< null: the log receives them
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

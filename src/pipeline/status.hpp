@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/journal.hpp"
+#include "core/source.hpp"
 
 namespace flexi::pipeline {
 
@@ -24,6 +25,8 @@ struct SourceStatus {
   std::string position{};
   std::string owner{};  ///< in a cluster, the processes that read it
   std::optional<std::uint64_t> retained_bytes{};  ///< Intake::report_retained()
+  std::vector<core::TableProgress> tables{};
+  std::uint64_t control_events = 0;  ///< of `committed`, in this process
 };
 
 struct DestinationStatus {
@@ -39,6 +42,7 @@ struct DestinationStatus {
   std::string owner{};                            ///< in a cluster, the process that delivers to it
   bool is_remote = false;                         ///< that is another process, whose figures these are
   bool is_steps = false;
+  std::uint64_t control_events = 0;  ///< of `delivered`, in this process
 };
 
 struct QuotaStatus {

@@ -2,7 +2,9 @@
 // The part of Supervisor that keeps this process's settings and the journal's endpoints in agreement.
 #include "pipeline/supervisor.hpp"
 
+#include "core/write_health.hpp"
 #include "pipeline/assignment.hpp"
+#include "pipeline/generation.hpp"
 #include "pipeline/pipeline_impl.hpp"
 #include "pipeline/reports.hpp"
 
@@ -35,12 +37,19 @@ std::set<core::RowId> configured_by(const core::Members& members, const std::str
   return all;
 }
 
+OtherProcesses others_among(const core::Members& members, const std::string& self, const std::string& host) {
+  OtherProcesses others{.configured = configured_by(members, self), .own_host = host, .is_cluster = true};
+  for (const auto& node : members.nodes)
+    if (node.id != self && !node.expired) others.offered.insert(node.offered.begin(), node.offered.end());
+  return others;
+}
+
 }  // namespace
 
 Supervisor::Supervisor(Pipeline::Impl& pipeline)
-    : pipeline_(pipeline), environment_(pipeline.environment), task_(environment_.scheduler.create_task("supervisor", [this] { return step(); })),
+    : pipeline_(pipeline), environment_(pipeline.environment), task_(environment_.scheduler.create_dedicated_task("supervisor", [this] { return step(); })),
       membership_(environment_, {.adopt = [this](auto& changed) { pipeline_.apply({}, changed); },
-                                 .report = [this] { return encode_report(pipeline_.local_status()); },
+                                 .report = [this] { return encode_report(own_status()); },
                                  .changed = [this] { wake(); }}) {
   // The stored flows decide which actions need a spec.
   if (const auto stored = environment_.journal.load()) pipeline_.apply({}, stored.value());
@@ -58,7 +67,9 @@ Result<std::vector<std::string>> Supervisor::configure(std::vector<FlowSpec> spe
 
 Result<OtherProcesses> Supervisor::other_processes() {
   FLEXI_TRY(membership_.heartbeat());
-  return OtherProcesses{configured_by(*membership_.members(), membership_.id()), environment_.cluster.host};
+  FLEXI_TRY(membership_.poll());
+  if (membership_.generation() != pipeline_.generation) return other_generation();
+  return others_among(*membership_.members(), membership_.id(), environment_.cluster.host);
 }
 
 Result<void> Supervisor::prepare(Reconciliation& plan) {
@@ -66,7 +77,7 @@ Result<void> Supervisor::prepare(Reconciliation& plan) {
   for (const auto& row : changes.sources) changes.revoked.push_back(row.id);
   for (const auto& row : changes.cursors)
     if (row.parked) changes.revoked.push_back(row.id);
-  std::vector<core::RowId> configured;
+  auto configured = plan.addresses;
   for (const auto& action : plan.actions) {
     configured.insert(configured.end(), action.cursors.begin(), action.cursors.end());
     for (const auto& source : action.sources)
@@ -97,6 +108,9 @@ Timestamp Supervisor::step() {
 Result<void> Supervisor::supervise() {
   stop_tasks(nullptr);
   if (const auto error = membership_.outage()) return *error;
+  if (membership_.generation() != pipeline_.generation) {
+    FLEXI_TRY(enter_generation());
+  }
   if (!has_joined_) {
     FLEXI_TRY(pipeline_.configure(first_specs_, {}));
     has_joined_ = true, first_specs_.clear();
@@ -115,9 +129,37 @@ Result<void> Supervisor::supervise() {
   return park_abandoned();
 }
 
+Result<void> Supervisor::enter_generation() {
+  const auto generation = membership_.generation();
+  if (has_joined_.exchange(false)) first_specs_ = pipeline_.specs;
+  for (const auto& [id, holding] : holdings_) holding.lease->forfeit();
+  stop_tasks(nullptr);  // its lock also waits for callers that have passed outage()
+  offered_.clear();
+  FLEXI_TRY(const auto stored, environment_.journal.load());
+  if (!has_generation(stored, generation)) return other_generation();
+  {
+    std::unique_lock lock(pipeline_.mutex);
+    pipeline_.generation = generation;
+  }
+  bool is_rewound = false;
+  for (auto* running : pipeline_.all_flows()) {
+    running->writer.set_maintainer(false, {});
+    running->writer.withdraw(0);  // refuses the waiting callers, because the flow's id may now be another action's
+    const auto writes = running->flow.lock_writes();
+    is_rewound |= running->flow.reset(generation, stored);
+  }
+  if (is_rewound)
+    environment_.log.warning("the journal was rewound",
+                             {{"note", "a restore or failover has lost commits, and the flows resume from the earlier state: docs/deployment/cluster.md"}});
+  return core::ok();
+}
+
 Result<void> Supervisor::load() {
   const auto configuration = membership_.configuration();
-  FLEXI_TRY(stored_, environment_.journal.load());
+  FLEXI_TRY(auto stored, environment_.journal.load());
+  if (!has_generation(stored, pipeline_.generation)) return other_generation();
+  stored_ = std::move(stored);
+  addresses_ = AddressBook(stored_.sources);
   loaded_configuration_ = configuration;
   pipeline_.apply({}, stored_);
   std::unique_lock lock(pipeline_.mutex);
@@ -141,15 +183,23 @@ Result<void> Supervisor::reconfigure_if_needed() {
   if (pipeline_.stopped) return core::ok();
   const auto members = membership_.members();
   bool needed = !pipeline_.waiting_sources.empty() && reconciled_configuration_ != membership_.configuration(), outdated = false;
+  const auto others = others_among(*members, membership_.id(), environment_.cluster.host);
+  const auto compare = [&](core::RowId id, const core::EndpointIdentity& stored, const core::EndpointIdentity& own) {
+    if (has_same_address(stored, own)) return;
+    // A process of 0.2.0 changes an address without numbering it.
+    if (stored.address != own.address && addresses_.number_of(id, stored) && addresses_.number_of(id, own))
+      needed |= addresses_.may_replace(id, stored, own, others);
+    else outdated |= !is_offered(*members, id);
+  };
   for (const auto& source : pipeline_.sources) {
     const auto* row = stored_source(source.id);
     needed |= !row || row->retired;
-    outdated |= row && !has_same_address(row->identity, source.spec.identity) && !is_offered(*members, source.id);
+    if (row) compare(source.id, row->identity, source.spec.identity);
   }
   for (const auto& destination : pipeline_.destinations) {
     const auto row = std::ranges::find(stored_.cursors, destination.id, &core::CursorRow::id);
     if (row == stored_.cursors.end() || row->parked) needed = true;
-    else outdated |= !has_same_address(row->identity, destination.spec.identity) && !is_offered(*members, destination.id);
+    else compare(destination.id, row->identity, destination.spec.identity);
   }
   const auto now = environment_.scheduler.now();
   outdated_since_ = outdated ? std::optional(outdated_since_.value_or(now)) : std::nullopt;
@@ -165,6 +215,7 @@ Result<void> Supervisor::announce() {
   offered_.clear();
   const auto add = [&](core::RowId id, const core::EndpointIdentity* stored, const core::EndpointIdentity& own) {
     configured.push_back(id);
+    if (const auto number = addresses_.number_of(id, own)) configured.push_back(*number);
     if (stored && stored->address == own.address && stored->host == own.host) offered_.push_back(id);
   };
   for (const auto& source : pipeline_.sources) {
@@ -203,19 +254,27 @@ Result<void> Supervisor::park_abandoned() {
 
 Result<void> Supervisor::refresh() {
   if (const auto error = outage()) return *error;
-  return membership_.poll();
+  FLEXI_TRY(membership_.poll());
+  if (const auto error = outage()) return *error;
+  return core::ok();
 }
 
 std::optional<core::Error> Supervisor::outage() const {
   const auto cause = membership_.outage();
-  if (!cause && has_joined_) return std::nullopt;
+  if (!cause && membership_.generation() == pipeline_.generation && has_joined_) return std::nullopt;
   auto error = core::unavailable(cause ? cause->message : "the journal is being connected");
   error.retry_after = std::chrono::seconds(1);
   return error;
 }
 
-Status Supervisor::status() const {
+Status Supervisor::own_status() const {
   auto status = pipeline_.local_status();
+  if (const auto* health = dynamic_cast<const core::WriteHealth*>(environment_.shared)) status.outage = health->write_failure();
+  return status;
+}
+
+Status Supervisor::status() const {
+  auto status = own_status();
   const auto members = membership_.members();
   const auto error = outage();
   merge_reports(status, *members, {membership_.id(), environment_.cluster.name});

@@ -6,9 +6,10 @@
 // Invariants
 //   - A task starts from state that was read after its lease was acquired, and all its commits carry the lease's token.
 //   - A lease is released only after its task has stopped and committed.
-//   - A process offers an endpoint only while the journal has the address that its own settings give it, so the newest settings win.
+//   - A process offers an endpoint only while the journal has the address that its own settings give it; AddressBook decides which that is.
 // Recovery: whatever goes wrong forfeits the lease. Its task is stopped, and is started again like any other.
 
+#include "pipeline/address_book.hpp"
 #include "pipeline/membership.hpp"
 #include "pipeline/pipeline.hpp"
 #include "pipeline/reconcile.hpp"
@@ -53,6 +54,10 @@ class Supervisor {
 
   core::Timestamp step();
   core::Result<void> supervise();
+  /// Stops all tasks and replaces the flows' mirrors. The process then joins again.
+  core::Result<void> enter_generation();
+  /// Of this process's own tasks, with the reason why it cannot commit.
+  Status own_status() const;
   core::Result<void> load();
   core::Result<void> reconfigure_if_needed();
   core::Result<void> announce();
@@ -75,6 +80,7 @@ class Supervisor {
   // Guarded by `administration`.
   std::vector<FlowSpec> first_specs_;
   core::Journal::Snapshot stored_;
+  AddressBook addresses_;  ///< of `stored_`
   std::optional<std::int64_t> loaded_configuration_;
   std::int64_t reconciled_configuration_ = -1;
   std::uint64_t generation_ = 1;

@@ -28,11 +28,11 @@ Result<void> Window::seek(core::Offset offset) {
 }
 
 Window::Item& Window::add(core::Offset offset, Storage storage) {
-  auto& item = items_.emplace_back(Item{offset, row_});
-  bytes_ += item.encoded().size();
+  auto& item = items_.emplace_back(Item{.offset = offset, .row = row_, .bytes = row_->batch->entry_bytes(offset - row_->first)});
+  bytes_ += item.bytes;
   if (storage == Storage::shared || row_->batch->size() == 1) return item;
   auto batch = std::make_shared<core::Batch>();
-  batch->add_encoded(item.encoded());
+  batch->add((*row_->batch)[offset - row_->first]);
   item.row = std::make_shared<core::BatchRow>(core::BatchRow{
       .first = offset, .end = offset + 1, .appended_at = row_->appended_at, .hops = row_->hops, .batch = std::move(batch)});
   return item;
@@ -91,7 +91,7 @@ void Window::stage(core::Transaction& transaction) {
       case Outcome::pending: break;
     }
     counts.pending -= 1;
-    counts.pending_bytes -= std::ssize(item.encoded());
+    counts.pending_bytes -= static_cast<std::int64_t>(item.bytes);
     if (item.offset != delivery.end) close_delivery(), delivery.first = item.offset;
     delivery.end = item.offset + 1;
     runs.add(run);
@@ -114,7 +114,7 @@ void Window::stage_progress(core::Transaction& transaction) {
 
 void Window::committed() {
   std::erase_if(items_, [this](const Item& item) {
-    if (item.outcome != Outcome::pending) bytes_ -= item.encoded().size();
+    if (item.outcome != Outcome::pending) bytes_ -= item.bytes;
     return item.outcome != Outcome::pending;
   });
 }

@@ -17,13 +17,13 @@ class Window {
   struct Item {
     core::Offset offset = 0;
     std::shared_ptr<const core::BatchRow> row;
+    std::size_t bytes = 0;  ///< in the batch where it is stored
     Outcome outcome = Outcome::pending;
     bool in_flight = false;
     std::optional<std::size_t> key_hash{};  ///< computed on demand; 0: it has no key
     std::unique_ptr<Failures> failures{};
 
-    std::string_view encoded() const { return row->batch->encoded(offset - row->first); }
-    core::Entry entry() const { return with_context(core::Entry::decode(encoded()), *row); }
+    core::Entry entry() const { return with_context((*row->batch)[offset - row->first], *row); }
     Failures& edit_failures() { return failures ? *failures : *(failures = std::make_unique<Failures>()); }
   };
 

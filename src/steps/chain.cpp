@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "expressions/ambiguous_names.hpp"
 #include "runtime/config/spelling.hpp"
 
 namespace flexi::steps {
@@ -40,9 +41,8 @@ class ColumnCheck final : public Step {
       : step_(std::move(step)), names_(std::move(names)), environment_(environment) {}
 
   core::Result<void> apply(Document& document, Documents& outputs, const Context& context) override {
-    for (const auto& name : std::exchange(names_, {}))
-      if (const auto root = document.root(); root && std::ranges::count(root.value().members(), name, &expressions::Member::name) > 0)
-        environment_.warn(StepError{.step = context.step + 1, .message = name + " is not the message's field of that name, which is written $." + name}.text());
+    for (const auto& warning : expressions::ambiguity_warnings(std::exchange(names_, {}), document))
+      environment_.warn(StepError{.step = context.step + 1, .message = warning}.text());
     return step_->apply(document, outputs, context);
   }
   core::Result<void> open() override { return step_->open(); }
@@ -102,13 +102,16 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
     work_[i].failure.reset();
     work_[i].documents.clear();
     work_[i].documents.emplace_back(inputs[i], environment_.action, arena_);
+    if (inputs[i].schema.empty()) continue;
+    const auto root = work_[i].documents.front().root();
+    work_[i].input = root ? root.value() : Value();
   }
   for (std::size_t step = 0; step < links_.size(); ++step) run_step(step, sink);
 
   core::Result<void> result = core::ok();
   std::size_t finished = 0;
   for (auto& work : work_) {
-    if (const auto written = write_outputs(work.documents); !written) fail(work, links_.size() - 1, written.error());
+    if (const auto written = write_outputs(work.documents, work.input); !written) fail(work, links_.size() - 1, written.error());
     if (work.failure && work.failure->kind != core::ErrorKind::invalid_argument) result = std::move(*work.failure);
     else if (work.failure) sink.reject(inputs[finished++], std::move(*work.failure));
     else if (!sink.finish(inputs[finished++], outputs_) || arena_.used() > kMaxWorkingBytes) break;
@@ -167,7 +170,7 @@ void Chain::fail(Work& work, std::size_t step, core::Error error) {
   work.documents.clear();
 }
 
-core::Result<void> Chain::write_outputs(Documents& documents) {
+core::Result<void> Chain::write_outputs(Documents& documents, const Value& input) {
   outputs_.clear();
   std::size_t bytes = 0;
   for (auto& document : documents) {
@@ -177,7 +180,8 @@ core::Result<void> Chain::write_outputs(Documents& documents) {
     if (bytes > expressions::kMaxValueBytes)
       return core::invalid_argument("the outputs of one message may have at most 64 MiB (remove large fields before split)");
     if (record.value && &document != &documents.back()) record.value = arena_.keep(*record.value);
-    outputs_.push_back({.record = record, .is_csv_row = document.has_cells()});
+    FLEXI_TRY(const auto schema, kept_types_.schema_of(document, input));
+    outputs_.push_back({.record = record, .is_csv_row = document.has_cells(), .schema = schema});
   }
   return core::ok();
 }

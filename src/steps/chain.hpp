@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "steps/kept_types.hpp"
 #include "steps/step.hpp"
 
 namespace flexi::steps {
@@ -49,6 +50,7 @@ class Chain final : public core::Steps {
   struct Work {
     Documents documents{};
     std::optional<core::Error> failure{};
+    Value input{};  ///< only if it has a schema
   };
 
   Parsed<void> add(const std::string& text);
@@ -56,12 +58,13 @@ class Chain final : public core::Steps {
   void run_step(std::size_t step, const Sink& sink);
   core::Result<void> apply(Work& work, Context context);
   void fail(Work& work, std::size_t step, core::Error error);
-  core::Result<void> write_outputs(Documents& documents);
+  core::Result<void> write_outputs(Documents& documents, const Value& input);
 
   Environment environment_;
   std::vector<Link> links_;
   std::size_t max_inputs_ = 1;
   Observer observer_;
+  KeptTypes kept_types_;
 
   // Of the current run.
   expressions::Arena arena_{64 << 10};

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxBufferedBytes = 2 << 20;  ///< a run ends early once i
 class alignas(64) Chunk final : public core::Steps::Sink {
  public:
   bool finish(const core::Entry&, std::span<const core::Steps::Output> outputs) override {
-    for (const auto& output : outputs) outputs_.add({.record = output.record, .is_csv_row = output.is_csv_row});
+    for (const auto& output : outputs) outputs_.add({.record = output.record, .is_csv_row = output.is_csv_row, .schema = output.schema});
     outcomes_.push_back({.end = outputs_.size()});
     return true;
   }
@@ -33,7 +33,7 @@ class alignas(64) Chunk final : public core::Steps::Sink {
     for (std::size_t i = 0, next = 0; i < outcomes_.size(); ++i) {
       for (outputs.clear(); next < outcomes_[i].end; ++next) {
         const auto entry = outputs_[next];
-        outputs.push_back({.record = entry.record, .is_csv_row = entry.is_csv_row});
+        outputs.push_back({.record = entry.record, .is_csv_row = entry.is_csv_row, .schema = entry.schema});
       }
       if (outcomes_[i].rejection) sink.reject(inputs[i], std::move(*outcomes_[i].rejection));
       else if (!sink.finish(inputs[i], outputs)) return false;

@@ -9,6 +9,7 @@ import itertools
 import json
 import random
 import signal
+import sqlite3
 import subprocess
 import sys
 
@@ -16,7 +17,8 @@ import httpx
 import pytest
 from disk import Disk  # isort: skip  (it extends the import path)
 from flow_support import UNAVAILABLE, action, append, lines, make_webhook, received, serve, until  # noqa: F401
-from program import EXAMPLE_USER, run_cli
+from parquet_support import install_duckdb, load_pyarrow
+from program import BINARY, EXAMPLE_USER, run_cli
 
 
 @pytest.fixture
@@ -109,6 +111,18 @@ def test_waiting_messages_survive(start, disk, make_webhook, buffer):
     expect_once([json.loads(body)["text"] for body in received(service)], acknowledged)
 
 
+@pytest.mark.parametrize("buffer", ["queue", "journal"])
+def test_nothing_is_acknowledged_before_its_commit(start, disk, make_webhook, buffer):
+    """A kill rarely falls between an early answer and the commit, so this holds the commit up."""
+    url = make_webhook().url
+    server = start(action(url=url) if buffer == "queue" else action(to=[url]))
+    request = {"action": "orders", "orders": {}, "ack": "accepted", "via": "amqp"}
+    with contextlib.closing(sqlite3.connect(disk.root / "lib/data/flexiconnect.db", timeout=20)) as database:
+        database.execute("BEGIN IMMEDIATE")
+        assert server.http.post("/handle", json=request, headers={"X-Flexi-Timeout-Ms": "500"}).status_code in (503, 504)
+    assert server.http.post("/handle", json=request).status_code == 202
+
+
 def test_spooled_messages_survive(start, disk, vhost, make_gate):
     gate = make_gate(("127.0.0.1", vhost.server.port))
     gate.refuse()
@@ -134,12 +148,30 @@ def test_lines_that_were_reported_as_stored_survive(start, disk, outputs):
     expect_once(texts(), acknowledged)
 
 
+def test_a_later_batch_that_was_synced_but_not_committed_is_not_repeated(tmp_path, disk, outputs):
+    source, out = tmp_path / "in", outputs.root / "out"
+    rows = [str(number) for number in range(20_000)]  # more than one batch
+    append(source, rows)
+    command = ("copy", source, out, "--data-dir", disk.root / "data")
+    assert run_cli(*command, settings=disk.settings(kill_after=2, path="*/out")).returncode == -signal.SIGKILL
+    disk.cut_power()
+    outputs.cut_power()
+    assert run_cli(*command).returncode == 0
+    expect_once(lines(out), set(rows))
+
+
 def read_rotated(folder):
     files = sorted(folder.glob("out.jsonl*"), key=lambda file: (file.name == "out.jsonl", file.name))
     return [json.loads(line) for file in files for line in lines(file)]
 
 
+def read_parquet(folder):
+    return [row for file in sorted(folder.rglob("*.parquet")) for row in load_pyarrow().parquet.ParquetFile(file).read().to_pylist()]
+
+
 OUTPUTS = {
+    "out.parquet": read_parquet,
+    "parts/out.parquet?max_bytes=100KB": read_parquet,
     "out.jsonl?max_bytes=100KB": read_rotated,
     "out.jsonl.gz": lambda folder: [json.loads(line) for line in gzip.decompress((folder / "out.jsonl.gz").read_bytes()).splitlines()],
     "out.json": lambda folder: json.loads((folder / "out.json").read_text()),
@@ -153,7 +185,9 @@ def test_a_copy_loses_power_at_each_sync(tmp_path, output, torn):
     """The copy runs again, and its output is exact. The last round cuts the power after the copy has succeeded."""
     rows = [{"n": str(number), "text": random.Random(number).randbytes(500).hex()} for number in range(150)]
     append(tmp_path / "in.jsonl", map(json.dumps, rows))
-    counted = "*" if output == "out.csv" and torn else "*/outputs*"  # the data folder is the same for every format
+    if "parquet" in output:
+        install_duckdb(BINARY)
+    counted = "*" if output in ("out.csv", "out.parquet") and torn else "*/outputs*"  # the data folder is the same for every text format
     for sync in itertools.count(1):
         data, outputs = Disk(tmp_path / str(sync)), Disk(tmp_path / str(sync), "outputs")
         command = ("copy", tmp_path / "in.jsonl", outputs.root / output, "--data-dir", data.root / "data")

@@ -2,9 +2,12 @@
 """Several real processes that share a journal in PostgreSQL, and the faults that they must survive."""
 
 import contextlib
+import os
 import pathlib
+import re
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 
@@ -18,6 +21,14 @@ from flow_support import FAST_RETRIES, FlowServer  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 LEASE_SECONDS = 3
+MANUAL = pathlib.Path(__file__).parents[2] / "docs/deployment/cluster.md"
+REFUSE_BATCHES = """
+CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+CREATE TRIGGER refuse BEFORE INSERT ON flexi_journal_batches FOR EACH ROW EXECUTE FUNCTION refuse()"""
+
+
+def named(**urls):
+    return [{"name": name, "url": url} for name, url in urls.items()]
 
 
 def database_url(port, database):
@@ -30,6 +41,7 @@ class Cluster:
     def __init__(self, folder, server, database, make_gate):
         self.folder, self.server, self.database, self.make_gate = folder, server, database, make_gate
         self.nodes, self.url = [], None
+        self.binary = None  # of the nodes that are added; None: the current program
 
     def sql(self, statement, *values):
         return self.server.run(self.database, statement, *values)
@@ -45,6 +57,7 @@ class Cluster:
         journal = {"FLEXI_JOURNAL_URL": self.url or database_url(gate.port, self.database), "FLEXI_JOURNAL_LEASE": f"{LEASE_SECONDS}s"}
         node = FlowServer(folder, settings=FAST_RETRIES | journal | {"FLEXI_THREADS": 1, "FLEXI_EXAMPLE_USER": "no"} | settings)
         node.gate = gate
+        node.command[0] = self.binary or node.command[0]
         node.configure(configuration)
         self.nodes.append(node)
         return node
@@ -81,6 +94,32 @@ class Cluster:
         other = next(each for each in self.running() if each is not node)
         eventually(lambda: all(pids and node.process.pid not in pids for pids in self.owners(other).values()), "the others have taken over")
 
+    def await_readiness(self, reason=None):
+        """Waits until each node is ready, or else names the journal and this reason."""
+
+        def is_reported(node):
+            answer = node.http.get("/readyz")
+            return answer.status_code == 503 and "journal" in answer.text and reason in answer.text if reason else answer.status_code == 200
+
+        for node in self.running():
+            eventually(lambda node=node: is_reported(node), f"/readyz reports {reason or 'ok'}")
+
+    def backends(self):
+        return {pid for (pid,) in self.sql("SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'flexiconnect journal'")}
+
+    def shell(self, command):
+        variables = {"PATH": f"{postgresql.programs()}:{os.environ['PATH']}", "FLEXI_JOURNAL_URL": self.url or database_url(self.server.port, self.database)}
+        done = subprocess.run(command, shell=True, cwd=self.folder, env=os.environ | variables, capture_output=True, text=True, timeout=120)
+        assert done.returncode == 0, done.stderr
+
+    def run_from_manual(self, program):
+        [command] = re.findall(rf"^{program} .*", MANUAL.read_text(), re.MULTILINE)
+        self.shell(command)
+
+    def restore(self, options="--clean"):
+        """Not in one transaction, so running nodes see every intermediate state."""
+        self.shell(f'pg_restore {options} --dbname="$FLEXI_JOURNAL_URL" journal.dump')
+
     # Faults. Each returns with all nodes running again.
 
     def replace(self, node, meanwhile=lambda: None):
@@ -107,6 +146,42 @@ class Cluster:
     def restart_database(self, _node=None, meanwhile=lambda: None):
         self.server.kill()
         self.server.start()
+        meanwhile()
+
+    def lose_standby(self, _node=None, meanwhile=lambda: None):
+        # For each node: journal.connections, the heartbeat, and a replacement that has just connected.
+        seen, bound = set(), len(self.nodes) * 6
+
+        def has_reconnected_often():
+            current = self.backends()
+            assert len(current) <= bound
+            seen.update(current)
+            return len(seen) > bound + 4
+
+        self.sql("ALTER SYSTEM SET synchronous_standby_names = 'missing'")
+        try:
+            self.sql("SELECT pg_reload_conf()")
+            eventually(has_reconnected_often, "more connections have timed out than may be open", seconds=90, interval=0.3)
+            self.await_readiness("synchronous standby")
+        finally:
+            self.sql("ALTER SYSTEM RESET synchronous_standby_names")
+            self.sql("SELECT pg_reload_conf()")
+        self.await_readiness()
+        meanwhile()
+
+    def fill_disk(self, _node=None, meanwhile=lambda: None):
+        """Only the error of a full disk, and only under load."""
+        self.sql(REFUSE_BATCHES)
+        self.await_readiness("disk is full")
+        self.sql("DROP FUNCTION refuse CASCADE")
+        self.await_readiness()
+        meanwhile()
+
+    def respell_hosts(self, node, meanwhile=lambda: None):
+        """Restarts it with the other spelling of each named endpoint's host."""
+        spellings = {"127.0.0.1": "localhost", "localhost": "127.0.0.1"}
+        settings = (node.folder / "flexiconnect.toml").read_text()
+        node.restart(re.sub(r'(url = "postgres://[^@]*@)([^:]+)', lambda found: found[1] + spellings[found[2]], settings))
         meanwhile()
 
     def roll(self, _node=None, meanwhile=lambda: None):

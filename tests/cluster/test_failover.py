@@ -84,6 +84,24 @@ def test_a_frozen_owner_does_not_keep_a_replication_slot(own_cluster):
     assert not any("PostgreSQL 40001" in file.read_text() for node in nodes for file in node.log_files)
 
 
+def test_any_process_shows_and_resets_the_tables_of_a_mirror(own_cluster):
+    server = own_cluster.server
+    own_cluster.sql("ALTER SYSTEM SET wal_level = logical")
+    server.stop()
+    server.start()
+    old, new = server.add_database(), server.add_database()
+    server.run(old, "".join(f"CREATE TABLE {name} (n int PRIMARY KEY); INSERT INTO {name} VALUES (1);" for name in "ab"))
+    source = {"name": "changes", "url": database_url(server.port, f"{old}?changes=*")}
+    nodes = own_cluster.start(action(sources=[source], to=[database_url(server.port, f"{new}?apply=changes&create=yes")]), count=2)
+    eventually(lambda: server.run(new, "SELECT 1 FROM pg_tables WHERE tablename = 'b'") and server.run(new, "TABLE b"), "the rows have arrived")
+    for node in nodes:
+        eventually(lambda node=node: node.cli("flows", "list").count("following") == 2, "both tables are shown")
+        server.run(new, "UPDATE a SET n = 2; UPDATE b SET n = 2")
+        node.cli("sources", "reset", "orders@changes", "--table", "b", "--yes")
+        eventually(lambda: server.run(new, "TABLE b") == [(1,)], "the table is copied again")
+        assert server.run(new, "TABLE a") == [(2,)]
+
+
 def test_the_database_fails_over(own_cluster, tmp_path):
     primary, out = own_cluster.server, tmp_path / "out"
     with postgresql.Server(standby_of=primary) as standby:
@@ -250,3 +268,11 @@ def test_templated_targets_outlive_a_killed_owner(system, cluster, tmp_path):
     nodes[0].expect_ledger(stored=fed.count, in_flight=0)
     for value in (0, 1):
         assert [message.body.decode() for message in system.read_target(system.name, value)] == numbered(0, fed.count)[value::2]
+
+
+@pytest.mark.long
+def test_the_standby_and_the_disk_fail_while_hosts_are_respelled(own_cluster, make_webhook):
+    with Story(own_cluster, make_webhook()) as story:
+        for fault in ("respell_hosts", "lose_standby", "restart_database", "fill_disk", "respell_hosts"):
+            getattr(own_cluster, fault)(own_cluster.nodes[0], story.progress)
+        story.check(faults=3)

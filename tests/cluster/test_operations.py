@@ -4,13 +4,9 @@
 import json
 import time
 
-from cluster_support import cluster, database_url  # noqa: F401, isort: skip
+from cluster_support import cluster, database_url, named  # noqa: F401, isort: skip
 from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, in_seconds, lines, make_webhook, numbered, received, until  # noqa: F401
 from program import run_cli
-
-
-def named(**urls):
-    return [{"name": name, "url": url} for name, url in urls.items()]
 
 
 def owner_and_other(cluster, label):

@@ -9,6 +9,8 @@ import pytest
 
 from cluster_support import cluster  # noqa: F401, isort: skip
 from flow_support import action, copy, serve, until  # noqa: F401
+from parquet_support import install_duckdb
+from program import BINARY
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs/connectors/webhooks.md"
 
@@ -58,3 +60,13 @@ def test_cells_are_read_as_their_source_says(start, buffer, cluster, tmp_path):
     if buffer != "copy":
         server.cli("dlq", "replay", "--all")
         assert "is ambiguous" in server.expect_dead_letters(1)[0]["reason"], "a dead letter keeps its format"
+
+
+@pytest.mark.parametrize("buffer", ["shared"])
+def test_rows_pass_through_a_folder_of_parquet_files(start, cluster, tmp_path):
+    install_duckdb(BINARY)
+    (tmp_path / "in.csv").write_text("amount,day\n19.90,2026-04-03\n")
+    export = action("export", sources=[f"file:{tmp_path}/in.csv?format=csv"], to=[f"file:{tmp_path}/lake/?format=parquet&max_age=1s"])
+    cluster.sql("CREATE TABLE loaded (amount numeric, day date)")
+    start(export + action("load", sources=[f"file:{tmp_path}/lake/*.parquet?format=parquet&follow=yes"], to=[cluster.table("loaded")]))
+    assert rows(cluster, "SELECT amount::text, day::text FROM loaded", 1) == [("19.90", "2026-04-03")]

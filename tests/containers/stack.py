@@ -25,7 +25,7 @@ class Stack:
 
     def make(self, *words, check=True, seconds=MAKE_SECONDS):
         words = ("ARGS=", *words)  # overrides the value inherited from, for example, `make check ARGS=asan`
-        command = ["make", "--no-print-directory", *words, f"SECRETS={self.secrets}", "OVERRIDE=tests/containers/override.yaml", "COMPOSE=docker-compose"]
+        command = ["make", "--no-print-directory", "SHARED_JOURNAL=no", *words, f"SECRETS={self.secrets}", "OVERRIDE=tests/containers/override.yaml", "COMPOSE=docker-compose"]
         done = subprocess.run(command, cwd=ROOT, env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=seconds)
         assert not check or done.returncode == 0, f"{' '.join(command)}: {done.returncode}\n{done.stdout[-6000:]}"
         return done.stdout

@@ -47,7 +47,7 @@ def rendered(folder, name="example"):
     shutil.copytree(FOLDER, folder / "kubernetes", ignore=shutil.ignore_patterns("secrets"))
     overlays = folder / "kubernetes/overlays"
     shutil.copytree(FOLDER / "template", overlays / "mine")
-    for overlay, secrets in (("mine", SECRETS), ("example", SECRETS), ("shared-journal", ("journal_url",))):
+    for overlay, secrets in (("mine", (*SECRETS, "journal_url")), ("example", SECRETS), ("shared-journal", ("journal_url",))):
         (overlays / overlay / "secrets").mkdir()
         for secret in secrets:
             (overlays / overlay / "secrets" / secret).write_text("x" * 32)

@@ -102,6 +102,10 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     (root / "people.csv").write_bytes("id,name\n1,Müller €\n".encode("cp1252"))
     run(*program, "copy", "people.csv?charset=windows-1252", "people.jsonl")
     assert json.loads((root / "people.jsonl").read_text()) == {"id": "1", "name": "Müller €"}
+    (root / "empty.jsonl").touch()
+    run(*program, "copy", "empty.jsonl", "unused.parquet")  # loads DuckDB, whose further work needs /proc
+    run(root / "opt/bin/flexiconnect", "copy", root / "people.jsonl", "people.parquet", cwd=tmp_path)
+    assert run(root / "opt/bin/flexiconnect", "copy", "people.parquet", "-", cwd=tmp_path) == (root / "people.jsonl").read_text()
     (root / "flexiconnect.toml").write_text('[actions.a]\nto = ["kafka://127.0.0.1:1/a", "mqtt://127.0.0.1:1/a", "postgres://127.0.0.1:1/a/b"]\n')
     run(*program, "check-config")
 

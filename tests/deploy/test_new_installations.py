@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""New installations use production, and existing ones keep what they have. test_systemd.py covers the Debian package."""
+"""New installations use production and the shared journal, and existing ones keep what they have. test_systemd.py covers the Debian package."""
 
 import os
 import shutil
 
 import pytest
 import yaml
-from kubernetes import ROOT, cannot, cannot_render, complaints, rendered, resources
+from kubernetes import FOLDER, ROOT, cannot, cannot_render, complaints, rendered, resources
 from test_shared_journal_files import output, run
 
 SERVICES = {"broker-service", "authentication-service", "logger-service", "mail-service", "listener-service"}
@@ -19,11 +19,19 @@ case "$1 $2" in
   *" create") touch "$1/$3" ;;
   "config rm") rm "config/$3" ;;
   "secret inspect") test -e "secret/$3" ;;
-  "service inspect") cat "service/$5" ;;
+  "service inspect") case $4 in *Labels*) cat label ;; *) cat "service/$5" ;; esac ;;
   "stack deploy")
     [ -z "$ROLLS_BACK" ] || exit 0
     for stack; do :; done
-    case "$*" in *" --compose-file deploy/production/swarm.yml "*) echo FLEXI_PRODUCTION=true ;; esac > "service/${stack}_broker-service" ;;
+    case "$*" in *" --compose-file deploy/production/swarm.yml "*) echo FLEXI_PRODUCTION=true ;; esac > "service/${stack}_broker-service"
+    rm -f flows "service/${stack}_journal-setup"
+    case "$*" in *" --compose-file deploy/shared-journal/swarm.yml "*)
+      test -e "secret/${stack}_journal_url" || exit 1
+      echo FLEXI_JOURNAL_URL_FILE=/run/secrets/journal_url >> "service/${stack}_broker-service"
+      touch "service/${stack}_journal-setup"
+      basename "$FLOWS_FILE" > flows
+      echo "$FLOWS_KIND" > label ;;
+    esac ;;
 esac
 """
 
@@ -50,7 +58,13 @@ class Swarm:
         return self.state()
 
     def state(self):
-        return "on" if self.broker.read_text() else "off"
+        return "on" if "PRODUCTION" in self.broker.read_text() else "off"
+
+    def flows_after(self, *settings):
+        """Deploys, and returns the name of the flows' file; None without the shared journal."""
+        self.deploy(*settings)
+        file = self.folder / "flows"
+        return file.read_text().strip() if file.exists() else None
 
 
 @pytest.fixture
@@ -104,6 +118,40 @@ def test_a_switch_that_is_rolled_back_fails(swarm):
     assert "production is NOT on" in done.stderr
 
 
+def test_a_new_stack_uses_the_shared_journal_and_never_drops_its_flows(swarm):
+    assert [swarm.flows_after(), swarm.flows_after()] == ["no-flows.toml"] * 2
+    assert swarm.flows_after("FLOWS=deploy/shared-journal/flows.toml") == "flows.toml"
+    assert "name their file with FLOWS" in swarm.make("swarm-deploy").stderr
+    assert (swarm.folder / "flows").read_text() == "flows.toml\n"
+    assert [swarm.flows_after("SHARED_JOURNAL=no"), swarm.flows_after()] == [None] * 2
+
+
+def test_an_existing_stack_gets_the_shared_journal_on_request(swarm):
+    swarm.deploy_as_released()
+    swarm.broker.write_text("FLEXI_JOURNAL_URL_FILE=/run/secrets/its_own\n")
+    assert swarm.flows_after() is None
+    assert swarm.flows_after("SHARED_JOURNAL=yes") == "flows.toml"
+    (swarm.folder / "config/flexiconnect_option_shared-journal").unlink()  # 0.2.0 recorded nothing
+    assert swarm.flows_after("FLOWS=deploy/shared-journal/flows.toml") == "flows.toml"
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_only_a_new_compose_installation_gets_the_shared_journal_and_a_choice_is_remembered(tmp_path, is_new):
+    def flows_after(*settings):
+        output("make", "secrets", f"SECRETS={tmp_path}", *settings)  # the first step of `up`
+        words = output("make", "ps", f"SECRETS={tmp_path}", "COMPOSE=echo $$FLOWS_FILE").split()
+        return os.path.basename(words[0]) if "deploy/shared-journal/compose.yaml" in words else None
+
+    if not is_new:
+        output("deploy/make-secrets", tmp_path)
+    assert [flows_after(), flows_after()] == ["no-flows.toml" if is_new else None] * 2
+    assert (tmp_path / "journal_url").exists() == is_new
+    (tmp_path / "mine.toml").touch()
+    assert [flows_after("SHARED_JOURNAL=yes", f"FLOWS={tmp_path}/mine.toml"), flows_after()] == ["mine.toml"] * 2
+    assert (tmp_path / "journal_url").exists()
+    assert [flows_after("SHARED_JOURNAL=no"), flows_after()] == [None] * 2
+
+
 def environments(*files, **variables):
     config = yaml.safe_load(output("docker-compose", *(f"--file={file}" for file in files), "config", **variables))
     return {name: service.get("environment", {}) for name, service in config["services"].items()}
@@ -145,7 +193,7 @@ def template(tmp_path):
     return rendered(tmp_path, "mine")
 
 
-def test_a_copy_of_the_kubernetes_template_uses_production(template):
+def test_a_copy_of_the_kubernetes_template_uses_production_and_the_shared_journal(template):
     assert complaints(template) == []
     objects, services = resources(template), {}
     for (kind, name), workload in objects.items():
@@ -154,6 +202,12 @@ def test_a_copy_of_the_kubernetes_template_uses_production(template):
             shared = objects["ConfigMap", container["envFrom"][0]["configMapRef"]["name"]]["data"]
             services[name] = shared | {variable["name"]: variable.get("value") for variable in container["env"]}
     assert in_production(services) >= SERVICES
+    assert {name for name, variables in services.items() if "FLEXI_JOURNAL_URL_FILE" in variables} == {"broker-service", "listener-service"}
+    volumes = {volume["name"]: volume for volume in objects["StatefulSet", "broker-service"]["spec"]["template"]["spec"]["volumes"]}
+    assert list(objects["Secret", volumes["journal"]["secret"]["secretName"]]["data"]) == ["journal_url"]
+    assert list(objects["ConfigMap", volumes["flows"]["configMap"]["name"]]["data"]) == ["flows.toml"]
+    for patch in ("broker.yaml", "listener.yaml"):
+        assert (FOLDER / "template" / patch).read_text() == (FOLDER / "overlays/shared-journal" / patch).read_text()
 
 
 @pytest.mark.usefixtures("template")
@@ -169,5 +223,6 @@ def test_the_kubernetes_template_sets_the_body_limit(tmp_path):
 def test_existing_kubernetes_overlays_do_not_get_production(name, tmp_path):
     overlay = tmp_path / "kubernetes/overlays" / name
     assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)
+    assert ("FLEXI_JOURNAL" in output("kubectl", "kustomize", overlay)) == (name == "shared-journal")
     output("tar", "-xf", "tests/deploy/data/eb534be1.tar.xz", "-C", tmp_path, "kubernetes")
     assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The opt-in files for flows with a shared journal, without an engine. tests/containers runs those of Compose and Swarm."""
+"""The files for flows with a shared journal, without an engine. tests/containers runs those of Compose and Swarm."""
 
 import os
 import subprocess
@@ -57,12 +57,8 @@ def test_the_example_flow_is_valid(role, tmp_path):
 
 
 @pytest.mark.parametrize("target", ["up", "swarm-deploy"])
-def test_make_adds_it_only_on_request(target):
+def test_make_checks_its_variables(target):
     command = ("make", "-n", target, "COMPOSE=docker-compose")
-    assert "journal" not in output(*command)
-    commands = output(*command, "SHARED_JOURNAL=yes")
-    assert " deploy/shared-journal/" in commands
-    assert "deploy/secrets journal\n" in commands
     assert "must be yes or no" in run(*command, "SHARED_JOURNAL=1").stderr
     assert "no file missing.toml" in run(*command, "SHARED_JOURNAL=yes", "FLOWS=missing.toml").stderr
 

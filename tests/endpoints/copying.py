@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import pathlib
 import signal
 import sqlite3
 import subprocess
@@ -13,14 +14,19 @@ from waiting import eventually
 STOP_SECONDS = 15
 
 
+def handles_signal(pid, number):
+    mask = pathlib.Path(f"/proc/{pid}/status").read_text().partition("SigCgt:")[2].split()[0]
+    return bool(int(mask, 16) & 1 << (number - 1))
+
+
 class Copy:
     """One run of it. The same source and destinations in the same folder go on where the last run stopped."""
 
-    def __init__(self, folder, source, *destinations, settings=None, binary=BINARY):
+    def __init__(self, folder, source, *destinations, settings=None, binary=BINARY, command="copy"):
         self.log = folder / "copy.log"
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                [binary, "copy", source, *destinations, "--data-dir", folder / "data"],
+                [binary, command, source, *destinations, "--data-dir", folder / "data"],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -29,7 +35,8 @@ class Copy:
             )
 
     def stop(self):
-        """Ctrl-C; the exit code."""
+        """Ctrl-C, once the copy has started far enough to handle it; the exit code."""
+        eventually(lambda: self.process.poll() is not None or handles_signal(self.process.pid, signal.SIGINT), "the copy handles SIGINT")
         self.process.send_signal(signal.SIGINT)
         return self.wait()
 

@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import webhook_receiver
+from mock_api import MockApi
 from system import Message, System
 
 
@@ -38,6 +39,37 @@ class Http(System):
         complete = file.read_text().split("\n")[:-1] if file.exists() else []  # the receiver may be writing the last line
         lines = [json.loads(line) for line in complete]
         return [Message(base64.b64decode(line["body"])) for line in lines if line["path"] == f"/{name}"]
+
+
+class HttpApi(System):
+    """An API that lists its items in pages with a Link header, and is polled."""
+
+    scheme = "http"
+    is_destination = False
+    api = None
+
+    def start(self):
+        self.items = self.items if self.api else {}
+        self.api = MockApi(self.answer, self.api and self.api.server_port)
+
+    def kill(self):
+        self.api.close()
+
+    def answer(self, request):
+        first = int(request.query.get("from", 0))
+        rest = self.items[request.path[1:]][first:]
+        return 200, b"[%s]" % b",".join(rest[:128]), {"Link": f"<?from={first + 128}>; rel=next"} if len(rest) > 128 else {}
+
+    def source(self, name):
+        return f"{self.api.url}/{name}#every=50ms&poll=last"
+
+    def create(self, name):
+        self.items[name] = []
+
+    recreate = create
+
+    def put(self, name, messages):
+        self.items[name] += [message.body for message in messages]
 
 
 def end_with_me():

@@ -38,4 +38,5 @@ def system(running, request):
     running.name = request.node.name.split("[")[0].removeprefix("test_").replace("_", "-")
     if mode := request.node.callspec.params.get("run"):
         running.name = f"{mode}-{running.name}"
+    running.mode = mode
     return running

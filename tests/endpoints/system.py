@@ -30,6 +30,7 @@ class System:
     survives = True  # its server may be killed at any time and keeps what it had confirmed
     has_server = True
     has_templates = True
+    needs_journal = False  # as a destination: it is refused where RabbitMQ is the buffer
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder

@@ -48,6 +48,8 @@ def source_of(system):
 def destination_of(system, name=None):
     if not system.is_destination:
         pytest.skip("it is no destination")
+    if system.needs_journal and system.mode == "rabbitmq":
+        pytest.skip("it needs the journal")
     system.create(name or system.name)
     return system.destination(name or system.name)
 
@@ -201,7 +203,8 @@ def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
         eventually(lambda: len(lines(out)) >= 5, "the first ones have come")
         assert flow.stop() == 0, flow.said()
     system.recreate(system.name)
-    again = numbered(5, 1 if system.scheme == "file" else 0)  # a file with the same content is the same file
+    again = numbered(5, 1 if system.scheme in ("file", "sqlite", "mysql") else 0)  # there, the same content is the same file or table
+    again = numbered(5, 5) if system.scheme == "http" else again  # polled items are known only by their content
     system.put(system.name, again)
     with run(tmp_path, url, f"file://{out}") as flow:
         eventually(lambda: len(lines(out)) >= 10, "those of the new one, too")
@@ -239,7 +242,7 @@ def test_a_reset_source_is_read_again_under_its_ids(system, run, tmp_path):
 
 @in_modes("embedded")
 def test_what_a_reset_source_reads_again_is_skipped(system, run, tmp_path):
-    if not system.stores_once or system.scheme == "kafka":
+    if not system.stores_once or system.scheme in ("kafka", "s3"):
         pytest.skip("it does not remember ids")
     url, messages = destination_of(system), numbered(50)
     with run(tmp_path, write_lines(tmp_path, messages) + "?follow=yes", url) as flow:
@@ -378,7 +381,11 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
     system.kill()
     try:
         with copying(tmp_path, url, to) as copy:
-            eventually(lambda: "127.0.0.1" in copy.said(), "it says which server", seconds=15)
+            eventually(
+                lambda: any("127.0.0.1" in line and not line.startswith("warning: this copy") for line in copy.said().splitlines()),
+                "the failure names the server",
+                seconds=15,
+            )
             assert copy.stop() == (0 if system.is_source else 1), copy.said()  # 1: a message is waiting
     finally:
         system.start()

@@ -72,3 +72,10 @@ def test_interleaved_parts_are_joined_across_restarts(tmp_path, line):
 def test_a_split_character_is_joined_and_an_unfinished_message_is_marked(tmp_path):
     data = "".join(cri(text, last=False) + "\n" for text in "\xc3\xa4").encode("latin-1")
     assert json_lines(run_copy(tmp_path, "file:-?format=cri", "-", stdin=data).stdout) == [{"time": TIME, "stream": "stdout", "message": "ä", "partial": True}]
+
+
+@pytest.mark.parametrize("line", [docker, cri])
+def test_a_log_that_was_saved_again_with_crlf(tmp_path, line):
+    parts = [line("a", last=False), line("whole", "stderr"), line("b\r", last=False), line("c\r"), line("d", last=False), line("e")]
+    done = run_copy(tmp_path, f"file:-?format={line.__name__}", "-", stdin="\r\n".join(parts).encode())
+    assert [record["message"] for record in json_lines(done.stdout)] == ["whole", "ab\rc", "de"]

@@ -129,7 +129,7 @@ def test_connectors_describe_themselves():
     action, *others = json.loads(run_cli("connectors", "--json").stdout)
     assert (action["name"], action["destination"]) == ("action", [])
     for connector in others:
-        role = "destination" if connector["name"] in ("log", "mail") else "source"
+        role = "destination" if connector["name"] in ("log", "mail", "opensearch") else "source"
         assert len(connector[role]) > 1, connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"

@@ -6,6 +6,7 @@ import json
 
 import running  # noqa: F401, I001  where the next ones are
 from copying import copying
+from program import run_cli
 from waiting import eventually
 
 
@@ -19,3 +20,11 @@ def test_comes_every_minute(tmp_path):
     assert planned.utcoffset() == datetime.timedelta(hours=5, minutes=30)
     assert planned.second == 0
     assert datetime.timedelta(0) <= came - planned < datetime.timedelta(seconds=10)
+
+
+def test_the_default_zone_is_that_of_tz(tmp_path):
+    (tmp_path / "flexi.toml").write_text('[actions.report]\nfrom = ["cron:0 7 * * *"]\nto = ["file:out"]\n')
+    for zone, offset in {"CST-8": "+08:00", "<-0330>3:30": "-03:30", ":Asia/Tokyo": "+09:00", "Europe/Berln": "+00:00"}.items():
+        checked = run_cli("--config", "flexi.toml", "check-config", "--connect", cwd=tmp_path, settings={"TZ": zone})
+        assert f"T07:00:00{offset}" in checked.stdout
+        assert (f"TZ={zone} is unknown" in checked.stderr) == (offset == "+00:00")

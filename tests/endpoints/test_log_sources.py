@@ -4,8 +4,11 @@
 import gzip
 import json
 import os
+import pathlib
+import re
 import shutil
 import socket
+import ssl
 import subprocess
 import sys
 
@@ -13,6 +16,7 @@ import httpx
 import pypi
 import pytest
 from running import System  # noqa: F401, I001  first: it extends the import path
+from certificates import Authority
 from copying import copying
 from flow_support import action, lines, serve, until  # noqa: F401
 from listening import PORTS, connect
@@ -176,3 +180,66 @@ def test_otlp_answers_only_for_what_is_stored(serve, tmp_path):
     server.cli("flows", "resume", "orders")
     server.expect_ledger(accepted=3, stored=3)
     assert lines(tmp_path / "out") == list("abc")
+
+
+def test_tls_senders_that_write_and_close_lose_nothing(tmp_path):
+    port, authority = PORTS.take(), Authority(tmp_path / "tls")
+    files, context = authority.sign("server", "DNS:localhost"), authority.believed()
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    with copying(tmp_path, f"syslogs://127.0.0.1:{port}?format=text&certificate_file={files['certificate']}&key_file={files['key']}", "file:out"):
+        for _ in range(3):
+            with context.wrap_socket(connect(port), server_hostname="localhost") as sender:
+                sender.sendall(b"<13>%s\n" % (b"x" * 200) * 3000)
+        assert len(records(tmp_path / "out", 9000)) == 9000
+
+
+def nested(numbers, content):
+    """Protobuf fields, the outermost first."""
+
+    def varint(number):
+        return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+    for number in reversed(numbers):
+        content = varint(number << 3 | 2) + varint(len(content)) + content
+    return content
+
+
+def post_logs(port, body, encoding="json"):
+    connect(port).close()
+    headers = {"content-type": f"application/{encoding}"}
+    return httpx.post(f"http://127.0.0.1:{port}/v1/logs", content=body, headers=headers, trust_env=False, verify=False, timeout=60).status_code
+
+
+def test_otlp_refuses_masses_of_empty_parts_in_bounded_memory(tmp_path):
+    port = PORTS.take()
+    with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out") as copy:
+
+        def peak_mib():
+            return int(re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{copy.process.pid}/status").read_text())[1]) >> 10
+
+        assert post_logs(port, b"{}") == 200
+        before = peak_mib()
+        for parents, field in (([1, 2], 2), ([1, 2, 2], 6), ([], 15)):  # records, attributes, unknown fields
+            assert post_logs(port, nested(parents, nested([field], b"") * 4_000_000), "x-protobuf") == 413
+        assert peak_mib() - before < 300  # sanitizers keep freed memory
+        assert post_logs(port, b'{"resourceLogs":[{"scopeLogs":[{"logRecords":[%s{}]}]}]}' % (b"{}," * 400_000)) == 413
+
+
+def test_otlp_keeps_strings_that_are_cut_within_a_character(tmp_path):
+    port = PORTS.take()
+    body = json.dumps(export_request(["a\ud83d", "\ude00\ud83d😀", "\\ud83d", "CUT"])).encode().replace(b"CUT", "é€".encode()[:-1])
+    with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out"):
+        assert post_logs(port, body) == 200
+        assert [record["message"] for record in records(tmp_path / "out", 4)] == ["a\ufffd", "\ufffd\ufffd😀", "\\ud83d", "é\\xe2\\x82"]
+
+
+def test_otlp_reads_the_former_field_names(tmp_path):
+    port, logs = PORTS.take(), [{"body": {"stringValue": "a"}}]
+    scope = nested([1, 1], b"cart") + nested([2, 5, 1], b"a")
+    with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out"):
+        for name, status in (("logRecords", 200), ("logs", 200), ("records", 400)):
+            libraries = [{"instrumentationLibrary": {"name": "cart"}, name: logs}]
+            assert post_logs(port, json.dumps({"resourceLogs": [{"instrumentationLibraryLogs": libraries}]})) == status
+        assert post_logs(port, nested([1, 1000], scope), "x-protobuf") == 200
+        assert post_logs(port, nested([1], nested([2], scope) + nested([1000], scope)), "x-protobuf") == 200
+        assert records(tmp_path / "out", 4) == [{"message": "a", "scope": "cart"}] * 4

@@ -182,6 +182,14 @@ def test_documents_become_rows(mongo, shop, tmp_path):
     assert shop.sql("SELECT price, n FROM items") == [(None, 2)]
 
 
+def test_the_elements_of_arrays_are_converted(mongo, shop, tmp_path):
+    shop.sql("CREATE TABLE lists (_id int PRIMARY KEY, ids text[], times timestamptz[], numbers bigint[], objects jsonb[])")
+    key, text, times = bson.ObjectId(), '"}, ] \\', [datetime.datetime(year, 1, 1, tzinfo=datetime.UTC) for year in (1950, 2026)]
+    mongo.database["lists"].insert_one({"_id": 1, "ids": [text, key, None], "times": times, "numbers": [[bson.Int64(5)], [2.0]], "objects": [key]})
+    run_copy(tmp_path, mongo.url("lists"), shop.url("?apply=changes"), "--drain")
+    assert shop.sql("SELECT * FROM lists") == [(1, [text, str(key), None], times, [[5], [2]], [{"$oid": str(key)}])]
+
+
 def test_a_changed_key_does_not_double_the_documents(mongo, shop, tmp_path):
     shop.sql("CREATE TABLE keyed (id int PRIMARY KEY, region int NOT NULL); INSERT INTO keyed VALUES (1, 1)")
     with copying(tmp_path, shop.url("?changes=keyed"), mongo.url("", "apply=changes")) as copy:
@@ -206,9 +214,10 @@ def test_changes_that_an_election_may_have_rolled_back_are_written_again(mongo, 
     gate.filter(lambda: elect_before_the_last_command)
     mongo.database["elected"].insert_one({"_id": 2})
     (tmp_path / "in.jsonl").write_text('{"op":"c","key":{"id":1},"after":{"id":1}}\n{"op":"d","key":{"id":2}}\n')
-    url = mongo.url("elected", "apply=changes&directConnection=true").replace(f":{mongo.server.address[1]}/", f":{gate.port}/")
+    url = mongo.url("elected", "apply=changes&directConnection=true&w=0&journal=false").replace(f":{mongo.server.address[1]}/", f":{gate.port}/")
     assert "an election may have rolled back" in run_copy(tmp_path, "in.jsonl", url).said
-    assert len(commands) == 6
+    assert len(commands) == 7  # after an unknown outcome the batch shrinks, so each change has its own wait
+    assert b"majority" in commands[-1] and b"\x08j\x00\x01" in commands[-1]
     assert list(mongo.database["elected"].find()) == [{"_id": 1, "id": 1}]
 
 

@@ -185,3 +185,20 @@ password_file {passwords}
         assert [message.body for message in system.read("secret")] == [b'{"n":1}']
     finally:
         system.end()
+
+
+@pytest.mark.parametrize("version, share", [("5", "$share/team/"), ("3.1.1", "")])
+def test_a_named_session_no_longer_delivers_its_former_topic(mqtt, tmp_path, version, share):
+    old, new, log = f"former{version}", f"current{version}", mqtt.folder / "server.log"
+    address = f"mqtt://127.0.0.1:{mqtt.port}/%s/#?client_id=moved{version}&version={version}"
+    with copying(tmp_path, address % old, "file:first"):
+        eventually(lambda: f"{old}/#" in log.read_text(), "it has subscribed")
+    mqtt.put(f"{old}/a", [Message(b"queued")])
+    with copying(tmp_path, address % (share + new), "file:out") as copy:
+        eventually(lambda: f"{new}/#" in log.read_text(), "it has subscribed")
+        mqtt.put(f"{old}/a", [Message(b"live")])
+        mqtt.put(f"{new}/a", [Message(b"wanted")])
+        eventually(lambda: b"wanted" in b"".join(lines(tmp_path / "out")), "the new topic arrives")
+        assert len(lines(tmp_path / "out")) == 1
+        eventually(lambda: f"such as {old}/a, are skipped" in copy.said(), "it warns")
+        eventually(lambda: f"UNSUBSCRIBE from moved{version}" in log.read_text(), "it unsubscribes")

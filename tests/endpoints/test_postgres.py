@@ -155,6 +155,7 @@ def test_check_config_tries_tables_files_and_schedules(server, tmp_path):
     assert "24 12 * is there, next at " in there[2]
     assert there[3:] == ["out.jsonl is there, as a new file"]
     assert run.stderr.count("there is no such table. To fix it: CREATE TABLE") == 2
+    assert run.stderr.count("?create=yes") == 1
     assert "none.jsonl can't be read: No such file or directory" in run.stderr
     assert "none/out.jsonl can't be written: No such file or directory" in run.stderr
 
@@ -393,3 +394,14 @@ def test_invalid_text_in_a_database_without_an_encoding(server, tmp_path):
         eventually(lambda: "the row after id 2 is not valid UTF-8" in copy.said(), "the cause is reported")
         server.server.run("legacy", "UPDATE notes SET payload = convert_from(convert(payload::bytea, 'LATIN1', 'UTF8'), 'SQL_ASCII') WHERE id = 3")
         eventually(lambda: lines(tmp_path / "out") == ["a", "b", "café", "d"], "it resumes")
+
+
+def test_the_options_of_libpq_reach_the_server(server, tmp_path):
+    """Another search_path is another destination, which gets the file again."""
+    (tmp_path / "in.jsonl").write_text('{"n":1}\n')
+    for schema in ("north", "south"):
+        server.run(f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.sessions (n int, client text DEFAULT current_setting('application_name'))")
+        options = f"?connect_timeout=10&application_name=shop&target_session_attrs=prefer-standby&options=-c%20search_path%3D{schema}"
+        with copying(tmp_path, "in.jsonl", server.destination("sessions") + options) as copy:
+            copy.finish()
+        assert server.run(f"SELECT * FROM {schema}.sessions") == [(1, "shop")]

@@ -205,7 +205,8 @@ def test_the_key_changes_while_changes_are_unread(pair, identity, mirror_first):
     pair.both(TABLE)
     pair.source.sql(f"{ROWS}; ALTER TABLE t REPLICA IDENTITY {identity}")
     pair.sync()
-    pair.source.sql(f"INSERT INTO t VALUES (3, 1); DELETE FROM t WHERE id = 3; {new_key}; INSERT INTO t VALUES (2, 5)")
+    # Row 4 needs the former key. Row 3 does not if its insert and delete share a batch.
+    pair.source.sql(f"INSERT INTO t VALUES (4, 4), (3, 1); DELETE FROM t WHERE id = 3; {new_key}; INSERT INTO t VALUES (2, 5)")
     if mirror_first:
         pair.mirror.sql(new_key)
     if mirror_first and identity == "DEFAULT":

@@ -189,6 +189,10 @@ def test_finds_the_node_of_a_cluster(tmp_path):
             assert copy.wait(30) == 0, copy.said()
         assert [message.body for message in nodes[1].read("orders")] == bodies(10)
 
+        (tmp_path / "flexi.toml").write_text(f'[actions.a]\nto = ["{nodes[0].destination("orders")}"]\n')
+        checked = run_cli("--config", "flexi.toml", "check-config", "--connect", cwd=tmp_path)
+        assert checked.returncode == 0, checked.stderr
+
         slot, owner = first.execute_command("CLUSTER", "KEYSLOT", "moving"), first.execute_command("CLUSTER", "MYID")
         eventually(lambda: owner in second.execute_command("CLUSTER", "NODES"), "the second node knows the first")
         second.execute_command("CLUSTER", "SETSLOT", slot, "MIGRATING", owner)
@@ -197,6 +201,11 @@ def test_finds_the_node_of_a_cluster(tmp_path):
             second.execute_command("CLUSTER", "SETSLOT", slot, "STABLE")
             copy.finish()
         assert [message.body for message in nodes[1].read("moving")] == bodies(10)
+
+        first.execute_command("CLUSTER", "REPLICATE", second.execute_command("CLUSTER", "MYID"))
+        eventually(lambda: first.info("replication")["role"] == "slave", "the first node is a replica")
+        run_copy(tmp_path, source, nodes[0].destination("replicated"))
+        assert run_copy(tmp_path, nodes[0].source("replicated"), "-", "--drain").stdout.splitlines() == bodies(10)
     finally:
         for node in nodes:
             node.kill()

@@ -25,6 +25,8 @@ ROW_OF = {
     "MqttOld": "MQTT 3.1.1",
     "Postgres": "PostgreSQL",
     "Mongodb": "MongoDB",
+    "Sqlite": "SQLite",
+    "Mysql": "MySQL",
     "File": "file",
 }
 HEADER = "x-generated"

@@ -141,8 +141,10 @@ def test_bad_targets(system, tmp_path):
 def test_more_topics_than_stay_open(system, tmp_path):
     if system.scheme != "kafka":
         pytest.skip("only Kafka has its targets in the checkpoint")
-    values = [str(number) for number in range(270)]
+    values = [str(number) for number in range(12)]
     wanted = records(values * 3)
-    kill_behind_a_delivery(tmp_path, system.create_targets(system.name, "{{ $.v }}", values), wanted)
-    for value in (0, 13, 255, 256, 269):
-        assert [message.body for message in system.read_target(system.name, value)] == wanted[value::270]
+    url = system.create_targets(system.name, "{{ $.v }}", values) + "?max_topics=8"
+    kill_behind_a_delivery(tmp_path, url, wanted)
+    for value in (0, 3, 7, 8, 11):
+        assert [message.body for message in system.read_target(system.name, value)] == wanted[value::12]
+    assert run_copy(tmp_path, "in.jsonl", url).said.count("raise the option max_topics") == 1

@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tree is the architecture: apps → {pipeline, steps, connectors, transports, queues, stores, mailers, services} → {formats, expressions} → drivers → runtime → core, siblings apart."""
+"""The tree is the architecture: apps → {pipeline, steps, connectors, transports, queues, stores, mailers, services} → formats → {expressions, tables} → drivers → runtime → core, siblings apart."""
 import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "formats": 2.5, "expressions": 2.5,
+LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "formats": 2.7, "expressions": 2.5, "tables": 2.5,
          "pipeline": 3, "steps": 3, "connectors": 3, "transports": 3, "queues": 3, "stores": 3, "mailers": 3, "services": 3, "apps": 4}
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
 DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo", "connectors/mongodb"},
-           "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp"},
+           "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp", "connectors/sqlite/session.cpp"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
-           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron"},
+           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron", "drivers/changes/debezium/times.cpp"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
-           "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}}
+           "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}, "mysql.h": {"drivers/mysql"}}
 
 
 def sources():

@@ -193,8 +193,12 @@ def something_of_each(client):
 def answers(instance):
     """Of every route."""
     with instance.client() as client:
-        asked = requests(something_of_each(client))
-        return {name: seen(client.request(method.upper(), path, **({"json": body} if body is not None else {}))) for name, method, path, body in asked}
+        found = {}
+        for name, method, path, body in requests(something_of_each(client)):
+            if name == "system":
+                eventually(lambda: client.get("/system").json()["data"]["actions"][0]["p50_ms"] is not None, "the calls so far are sampled")
+            found[name] = seen(client.request(method.upper(), path, **({"json": body} if body is not None else {})))
+        return found
 
 
 def ways(instance, amqp_url):

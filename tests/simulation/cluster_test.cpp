@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three processes on one shared journal, in seeded schedules. They crash, freeze in the middle of a step, are cut off, lose the answers to their
-// commits and are restarted, and so is their database.
+// commits and are restarted, and so is their database, whose disk also fills up. Each start may have other addresses in its settings.
 #include <gmock/gmock.h>
 
 #include <numeric>
 
 #include "pipeline/assignment.hpp"
+#include "tests/simulation/seeds.hpp"
 #include "tests/simulation/shared_fakes.hpp"
 
 namespace flexi::simulation {
@@ -31,10 +32,16 @@ class ClusterWorld {
   /// @return the first violation; empty if there is none
   std::string run() {
     for (int event = 0; event < 60; ++event) random_event();
-    faulty_ = false;
+    faulty_ = database_.is_full = false;
     for (auto& node : nodes_) node.link.is_cut = false;
-    for (int rounds = 0; rounds < 80 && !is_complete(); ++rounds) pass(500ms);
+    for (auto& node : nodes_) {
+      if (node.address == "a") continue;
+      node.pipeline.reset();
+      start(node);
+    }
+    for (int rounds = 0; rounds < 160 && !is_complete(); ++rounds) pass(500ms);
     check(is_complete(), "messages are lost, or the counts differ");
+    check(database_.rows.real->load().value().cursors.size() == (has_steps_ ? 2 : 1), "a destination has two cursors");
     check(table_ == expected(), "the destination differs from the journal");
     return violation_;
   }
@@ -44,10 +51,12 @@ class ClusterWorld {
   enum Input { table = 0, group = 100, caller = 200 };
 
   struct Node {
-    Node(SharedDatabase& database, std::uint64_t seed) : scheduler(seed), link(database) {}
+    Node(SharedDatabase& database, std::uint64_t seed) : place(seed), scheduler(seed), link(database) {}
+    std::uint64_t place;
     ManualScheduler scheduler;
     JournalLink link;
     bool is_frozen = false;
+    std::string address{};
     std::unique_ptr<pipeline::Pipeline> pipeline{};
   };
 
@@ -82,32 +91,38 @@ class ClusterWorld {
     node.link.is_cut = false;
     node.link.loses_answer = [this] { return fault(8); };
     node.link.stall = [this, &node] { stall(node); };
+    const std::string address = fault(30) ? "b" : "a";
+    auto out = named("orders", "", "memory://" + address + "/out");
+    node.address = address;
+    if (fault(10)) node.place = random_();
     pipeline::FlowSpec flow{.action = "orders"};
-    flow.sources = {scripted_source(named("orders", "table"), false, [this](auto& intake) { return read_table(intake); }),
+    flow.sources = {scripted_source(named("orders", "table", address), false, [this, address](auto& intake) { return read_table(intake, address); }),
                     scripted_source(named("orders", "group"), true, [this](auto& intake) { return read_group(intake); })};
     flow.sources[1].has_group = true;
     const auto reopen = [this, &node]() -> Result<std::unique_ptr<core::Destination>> {
       return std::unique_ptr<core::Destination>(new FencedTable(*this, node));
     };
-    flow.destinations = {{.identity = named("orders", "out"), .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
+    flow.destinations = {{.identity = out, .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
     if (has_steps_)
       flow.destinations.push_back(scripted_steps("orders", 2, [this, &node](int message) {
         stall(node);
         return std::vector(copies_of(message), std::to_string(message));
       }));
     node.pipeline =
-        pipeline::Pipeline::open({node.link, node.scheduler, runtime::LogSink::none(), metrics, {}, &node.link, {"node", "host", 3s, random_()}}).value();
+        pipeline::Pipeline::open({node.link, node.scheduler, runtime::LogSink::none(), metrics, {}, &node.link, {"node", "host", 3s, node.place}}).value();
     check(node.pipeline->configure({flow}).has_value(), "the flow cannot be configured");
     node.pipeline->start_sources();
   }
 
   // A run cannot block, so it ends with an error whenever it has nothing more to read.
-  Result<void> read_table(core::Intake& intake) {
+  Result<void> read_table(core::Intake& intake, const std::string& address) {
     intake.report_connected();
-    const int next = intake.checkpoint().empty() ? 0 : std::stoi(intake.checkpoint());
-    if (next >= kPerInput) return core::ok();
+    // The table at "b" is empty, and neither accepts the other's checkpoint.
+    if (address == "b") intake.push(address);
+    const int next = intake.checkpoint().starts_with("a") ? std::stoi(intake.checkpoint().substr(1)) : 0;
+    if (next >= kPerInput || address == "b") return core::ok();
     intake.add({.value = std::to_string(table + next)}, {"table", static_cast<std::uint64_t>(next)});
-    intake.push(std::to_string(next + 1));
+    intake.push(address + std::to_string(next + 1));
     return core::unavailable("that is all for now");
   }
   /// No acknowledgement ever arrives, so the server hands each record to any member, again and again.
@@ -182,6 +197,8 @@ class ClusterWorld {
       node.link.is_cut ^= true;
     } else if (fault(3)) {
       database_.restart();
+    } else if (fault(database_.is_full ? 30 : 3)) {
+      database_.is_full ^= true;
     }
     pass(std::chrono::milliseconds(100 + random_() % 600));
   }
@@ -199,12 +216,11 @@ class ClusterWorld {
 };
 
 TEST(ClusterSimulation, StepsCommitTheirOutputsOnce) {
-  for (std::uint64_t seed = 0; seed < 20; ++seed) ASSERT_EQ(ClusterWorld(seed, {}, true).run(), "") << seed;
+  for (std::uint64_t seed = 0; seed < schedule_count(20); ++seed) ASSERT_EQ(ClusterWorld(seed, {}, true).run(), "") << seed;
 }
 
 TEST(ClusterSimulation, RandomSchedulesLoseAndDoubleNothing) {
-  const char *first_text = std::getenv("FLEXI_SIMULATION_SEED"), *count_text = std::getenv("FLEXI_SIMULATION_SCHEDULES");
-  const std::uint64_t first = first_text ? std::stoull(first_text) : 0, count = count_text ? std::stoull(count_text) : 60;
+  const auto first = first_seed(), count = schedule_count(60);
   for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(ClusterWorld(seed, {}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 

@@ -16,13 +16,20 @@ struct SharedDatabase {
   std::map<std::string, std::tuple<core::NodeRow, Timestamp, Timestamp>> nodes{};  ///< with the last heartbeat and the expiry
   std::map<std::pair<core::RowId, std::int64_t>, core::LeaseRow> leases{};
   std::int64_t configuration = 0;
-  std::uint64_t last_token = 0;
+  std::uint64_t last_token = 0, generation = 0;
+  core::Offset first_offset = 0;
+  bool is_full = false;
   bool checks_fences = true;
   std::function<void(const core::Transaction&)> observe{};
 
   bool is_live(const std::string& node) const { return nodes.contains(node) && now < std::get<2>(nodes.at(node)); }
   void restart() {
     for (auto& [key, lease] : leases) lease.is_void = true;
+    generation += std::uint64_t{1} << core::SharedJournal::kGenerationShift;
+    first_offset += 1'000;
+    core::Transaction gap{.flows = rows.real->load().value().flows};
+    for (auto& row : gap.flows) row.end = first_offset;
+    rows.real->commit(gap).value();
   }
 };
 
@@ -37,9 +44,9 @@ class JournalLink final : public core::SharedJournal {
   Result<Snapshot> load() override {
     FLEXI_TRY(reach());
     auto state = real_.load().value();
-    for (auto& row : state.flows) row.version = db_.versions[row.id];
+    for (auto& row : state.flows) row.version = db_.generation + db_.versions[row.id];
     for (auto& row : state.cursors) {
-      row.version = db_.versions[row.id];
+      row.version = db_.generation + db_.versions[row.id];
       if (const auto pause = std::ranges::find(state.pauses, row.id, &core::PauseRow::endpoint); pause != state.pauses.end()) row.paused = pause->reason;
     }
     return state;
@@ -56,6 +63,7 @@ class JournalLink final : public core::SharedJournal {
     for (const auto& fence : transaction.fences)
       if (const auto& lease = db_.leases.at({fence.endpoint, fence.slot}); db_.checks_fences && (lease.token != fence.token || lease.is_void))
         return core::conflict("fenced");
+    if (db_.is_full && !transaction.batches.empty()) return core::unavailable("the disk is full");
     FLEXI_TRY(real_.commit(transaction));
     for (const auto& row : transaction.flows) ++db_.versions[row.id];
     for (const auto& row : transaction.cursors) ++db_.versions[row.id];
@@ -72,7 +80,7 @@ class JournalLink final : public core::SharedJournal {
     FLEXI_TRY(auto state, load());
     auto membership = std::to_string(db_.last_token);
     for (const auto& [id, node] : db_.nodes) membership += db_.is_live(id) ? id : "";
-    return Changes{std::move(state), db_.configuration, membership};
+    return Changes{std::move(state), static_cast<std::int64_t>(db_.generation) + db_.configuration, membership};
   }
   Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease, std::optional<std::chrono::milliseconds> forget_after) override {
     FLEXI_TRY(reach());

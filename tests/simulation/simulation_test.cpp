@@ -2,9 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-
 #include "pipeline/progress.hpp"
+#include "tests/simulation/seeds.hpp"
 #include "tests/simulation/world.hpp"
 
 namespace flexi::simulation {
@@ -12,19 +11,14 @@ namespace {
 
 using testing::HasSubstr;
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text && *text ? std::stoull(text) : otherwise;
-}
-
 TEST(Simulation, RandomSchedulesKeepTheInvariants) {
-  const auto first = from_environment("FLEXI_SIMULATION_SEED", 0), count = from_environment("FLEXI_SIMULATION_SCHEDULES", 1500);
+  const auto first = first_seed(), count = schedule_count(1500);
   for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(World({seed}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 
 TEST(Simulation, ACrashAtEveryCommitBoundaryKeepsThem) {
-  int schedules = 0;
-  for (std::uint64_t seed = 0; schedules < 1500; ++seed)
+  std::uint64_t schedules = 0;
+  for (std::uint64_t seed = 0; schedules < schedule_count(1500); ++seed)
     for (int point = 0, points = 1; point < points; ++point, ++schedules) {
       World world({seed, point});
       ASSERT_EQ(world.run(), "") << "seed " << seed << ", crash point " << point;

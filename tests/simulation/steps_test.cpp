@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/simulation/fakes.hpp"
+#include "tests/simulation/seeds.hpp"
 
 namespace flexi::simulation {
 namespace {
@@ -188,8 +189,7 @@ class StepsWorld {
 };
 
 TEST(StepsSimulation, RandomSchedulesCommitEachOutputOnce) {
-  const char *first_text = std::getenv("FLEXI_SIMULATION_SEED"), *count_text = std::getenv("FLEXI_SIMULATION_SCHEDULES");
-  const std::uint64_t first = first_text ? std::stoull(first_text) : 0, count = count_text ? std::stoull(count_text) : 150;
+  const auto first = first_seed(), count = schedule_count(150);
   for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(StepsWorld(seed).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 

@@ -11,23 +11,14 @@ import time
 import uuid
 from base64 import urlsafe_b64encode
 
+import maven
 from certificates import Authority
 from rabbitmq import PR_SET_PDEATHSIG, Ports
 
 VERSION = os.environ.get("FLEXI_TEST_KAFKA", "3.9.1")
-CLASSES = pathlib.Path(__file__).resolve().parents[2] / "build" / f"kafka-{VERSION}.classpath"
 START_SECONDS = 90
 USER, PASSWORD = "erp", "secret"
 
-POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>flexiconnect</groupId><artifactId>kafka-for-tests</artifactId><version>1</version><packaging>pom</packaging>
-  <dependencies>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>VERSION</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
-  </dependencies>
-</project>
-"""
 CONFIGURATION = """process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@127.0.0.1:{controller}
@@ -61,14 +52,7 @@ def why_not() -> str:
 
 def classpath() -> str:
     """Where Maven keeps the server's classes; the first time it fetches them."""
-    if not CLASSES.exists():
-        folder = CLASSES.with_suffix(".pom")
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / "pom.xml").write_text(POM.replace("VERSION", VERSION))
-        wanted = ["dependency:build-classpath", f"-Dmdep.outputFile={CLASSES}.new"]
-        subprocess.run(["mvn", "--batch-mode", "--quiet", *wanted], cwd=folder, check=True, stdin=subprocess.DEVNULL)
-        pathlib.Path(f"{CLASSES}.new").rename(CLASSES)
-    return CLASSES.read_text().strip()
+    return maven.classpath(f"kafka-{VERSION}", f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36")
 
 
 def die_with_the_test() -> None:

@@ -37,14 +37,14 @@ def start_chromium(folder, *flags):
 
 
 class Page:
-    def __init__(self, driver, url, broker_url=None, at="#/send"):
+    def __init__(self, driver, url, broker_url=None, at="#/send", health="Ready"):
         self.driver, self.url = driver, url
         self.own_urls = (url, broker_url or url)
         driver.get("about:blank")
         for log in ("browser", "performance"):
             driver.get_log(log)  # what the page of the test before left
         driver.get(f"{url}/{at}")
-        eventually(lambda: self.all("#view .view > *") and self.text("health") == "Ready", "the view is there, and the page says Ready")
+        eventually(lambda: self.all("#view .view > *") and self.text("health") == health, f"the view is there, and the page says {health}")
 
     def go(self, address):
         """As a click on a link to it; the view is there when this returns."""

@@ -28,7 +28,7 @@ def test_svix_headers_are_standard_webhooks(serve, tmp_path):
     now = str(int(time.time()))
     headers = {"svix-id": "msg_1", "svix-timestamp": now, "svix-signature": signature(SECRET, "msg_1", now, BODY)}
     assert [server.http.post("/hooks/orders", content=body, headers=headers).status_code for body in (BODY, BODY, BODY + b" ")] == [200, 200, 401]
-    server.expect_ledger(stored=1)
+    server.expect_ledger(accepted=1, stored=1, duplicates=1)
 
 
 @pytest.mark.parametrize(
@@ -105,6 +105,38 @@ def test_a_query_becomes_the_message_of_a_get(serve, tmp_path):
     server.expect_ledger(accepted=3, stored=3)
     assert (lines(tmp_path / "out"), lines(tmp_path / "form")) == (['{"t":"1.50","on":""}', '{"t":"2"}'], ["name=Ada"])
     assert "hidden" not in log_of(server)
+
+
+@pytest.mark.parametrize("queue", ["embedded", "rabbitmq"])
+def test_the_values_of_a_query_are_cells(request, serve, tmp_path, queue):
+    (tmp_path / "in.csv").write_text("t;n\n9,5;1\n20,5;2\n")
+    settings = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if queue == "rabbitmq" else {}
+    condition = {"when": "$.t > 20"} if settings else {"steps": ["where $.t > 20"]}
+    server = serve(action(sources=["file:in.csv?format=csv&decimal=,"], hook="open", hook_get=True, to=["file:out"], **condition), **settings)
+    expect_lines(tmp_path / "out", ['{"t":"20,5","n":"2"}'])
+    assert [server.http.get(f"/hooks/orders?t={value}").status_code for value in ("9", "", "100.50")] == [200] * 3
+    expect_lines(tmp_path / "out", ['{"t":"20,5","n":"2"}', '{"t":"100.50"}'])
+    assert server.get("/dlq") == []
+
+
+def test_a_delivery_id_finds_the_receipt_of_a_message_with_a_query(serve, tmp_path):
+    server = serve(action(hook="open", hook_keep=["query.shop"], to=["file:out"]))
+    for key, shop in (("k", 1), ("k", 2), ("long" * 30, 1)):
+        full_id = server.http.post(f"/hooks/orders?shop={shop}", content=BODY, headers={"Idempotency-Key": key}).headers["X-Flexi-Id"]
+        server.expect_receipt(full_id, "stored")
+        assert server.get(f"/receipts/{key}") == server.get(f"/receipts/{full_id}")
+        assert server.get(f"/flows/messages/{key}")["action"] == "orders"
+    assert server.get("/receipts/k")["id"] == "k-qa72657d14e8d46fa", "the stored format"
+    server.expect_ledger(accepted=3, stored=3)
+
+
+def test_a_field_without_its_dollar_sign_draws_a_warning(serve, tmp_path):
+    server = serve(action(hook="open", when="id != ''", to=["file:out/{{ action }}"]))
+    for _ in range(2):
+        server.http.post("/hooks/orders", content=b'{"action":"opened","id":1}')
+    server.expect_ledger(stored=2)
+    assert len(lines(tmp_path / "out/orders")) == 2
+    assert [log_of(server).count(f"{place} is not the message's field") for place in ("template, action", "shape, id")] == [1, 1]
 
 
 def test_credentials_and_signed_gets_are_configuration_errors(tmp_path):

@@ -14,6 +14,17 @@ def time_of(receipt, field="at"):
     return datetime.datetime.fromisoformat(receipt[field])
 
 
+def test_the_receipt_and_the_ledger_follow_a_message(serve, tmp_path):
+    server = serve(action(to=["file:out", "file:missing/out"]))
+    message = server.send({})
+    server.expect_ledger(accepted=2, stored=1, in_flight=1)
+    server.crash_and_restart()
+    assert sorted(row["state"] for row in server.expect_receipt(message, "queued")["destinations"]) == ["queued", "stored"]
+    (tmp_path / "missing").mkdir()
+    server.expect_receipt(message, "stored")
+    server.expect_ledger(accepted=2, stored=2, in_flight=0)
+
+
 def test_a_filtered_message_has_its_own_state(serve, make_webhook, tmp_path):
     append(tmp_path / "in", numbered(0, 10))
     server = serve(action(sources=["file:in?id=n"], to=["file:out", make_webhook().url], when="payload ->> '$.n' % 2 = 1"))

@@ -63,10 +63,13 @@ def test_in_a_terminal(day):
     day.check_the_end()
 
 
+@pytest.mark.browser
 def test_in_a_browser(day, driver):
-    page = Page(driver, day.server.url, at="")
+    page = Page(driver, day.server.url, at="", health="1 flow failing")
+    until(lambda: "502" in page.text("flow-list"), "the start view shows the failure")
+    page.all("#flow-list th a")[0].send_keys(Keys.ENTER)
     erp = '[data-label="orders@erp"]'
-    until(lambda: all(word in "".join(page.texts(erp)) for word in ("Failing", "backlog 20", "502")), "the start view shows the failure")
+    until(lambda: all(word in "".join(page.texts(erp)) for word in ("Failing", "backlog 20", "502")), "the flow shows its destination")
     page.check_accessible()
 
     page.all('a[href="#/flows/messages"]')[0].send_keys(Keys.ENTER)
@@ -80,7 +83,7 @@ def test_in_a_browser(day, driver):
     page.check_accessible()
 
     day.correct_the_address()
-    page.go("#/flows")
+    page.go("#/flows/flow/orders")
     until(lambda: all(word in "".join(page.texts(erp)) for word in ("OK", "backlog 0")), "the backlog drains")
     page.all('[aria-label="Replay…: orders@warehouse"]')[0].send_keys(Keys.ENTER)
     page.type("replay-until", day.midnight)

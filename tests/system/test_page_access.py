@@ -49,7 +49,7 @@ def test_a_key_is_shown_once_and_revoked(signed_in, server):
 def test_refusals_and_open_actions_show_and_try_it_sends_the_token(signed_in, server):
     deliver(server, "wrong")
     signed_in.go("#/flows")
-    eventually(lambda: "1 refused" in "".join(signed_in.texts("[data-action=orders] .refused")), "the flow shows it")
+    eventually(lambda: "1 refused" in "".join(signed_in.texts("[data-action=orders] .why")), "the flow shows it")
     signed_in.go("#/system")
     eventually(lambda: "signature" in "".join(signed_in.texts("#system-problems")), "it is a problem")
     assert signed_in.text("system-open") == "Open to other machines without a credential: form."

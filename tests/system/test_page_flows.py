@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page with flows: controls, search and tail, dead-letter groups and the map; and the search aids of the Log and Mail views."""
 
+import contextlib
 import json
+import sqlite3
 
 import pytest
-from flow_support import REJECTED, action, append, expect_lines, make_webhook, serve, until  # noqa: F401
+from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, make_webhook, serve, until  # noqa: F401
 from page_support import HOSTILE, Page, driver  # noqa: F401
 from selenium.webdriver.common.keys import Keys
 
@@ -15,8 +17,8 @@ ORDERS = action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=[{"n
 def visit(driver):
     pages = []
 
-    def open_page(server, at):
-        pages.append(Page(driver, server.url, at=at))
+    def open_page(server, at, **options):
+        pages.append(Page(driver, server.url, at=at, **options))
         return pages[-1]
 
     yield open_page
@@ -32,7 +34,7 @@ def press(page, selector, times=1):
 def test_pause_resume_and_reset_by_keyboard(serve, visit, tmp_path):
     append(tmp_path / "in", ["one"])
     server = serve(ORDERS)
-    page = visit(server, "#/flows")
+    page = visit(server, "#/flows/flow/orders")
     press(page, '[aria-label="Pause: orders@archive"]')
     until(lambda: page.focused().text == "Resume", "the button keeps the focus")
     assert len(server.rows("destinations", "paused")) == 1
@@ -43,6 +45,69 @@ def test_pause_resume_and_reset_by_keyboard(serve, visit, tmp_path):
     press(page, "dialog [type=submit]")
     expect_lines(tmp_path / "out", ["one", "one"])
     until(lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "2"])[1], "the chart has both")
+
+
+@pytest.mark.browser
+def test_trouble_is_visible_at_a_glance(serve, make_webhook, visit):
+    down, missing = make_webhook(UNAVAILABLE), make_webhook((404, b"", {}))
+    down.address += "/api/v2/incoming/orders/of/the/european/shop"
+    quiet = "".join(action(f"flow{number:02}", to=[f"file:{number}"]) for number in range(20))
+    server = serve(quiet + action(to=[down.address]) + action("refunds", to=[missing.address]))
+    server.send(1)
+    server.send(1, "refunds")
+    server.expect_dead_letters(1)
+    until(lambda: len(server.rows("destinations", "failing")) == 2, "both fail")
+    server.cli("flows", "pause", "flow19")
+    page = visit(server, "#/flows", health="2 flows failing")
+    until(lambda: page.texts("#flow-list th")[:4] == ["orders", "refunds", "flow19", "flow00"], "trouble comes first")
+    assert page.text("flows-count").split()[0] == "3"
+    page.resize(1280, 720)
+    assert page.all("#flow-list tr")[12].rect["y"] < 720
+    page.check_accessible()
+    page.type("flow-filter", "FAILING refu")
+    assert page.texts("#flow-list th") == ["refunds"]
+    page.driver.refresh()
+    until(lambda: page.text("flow-summary") == "1 of 22 flows, 3 in trouble", "the address keeps the filter")
+
+    press(page, ".flow-dead a")
+    press(page, ".letter-attempts")
+    until(lambda: "HTTP 404" in page.text("message"), "a dead letter links to its attempts")
+
+    page.go("#/system")
+    [problem] = until(lambda: [text for text in page.texts("#system-problems li") if "of refunds" in text], "it is a problem")
+    assert "1 dead letter" in problem and "wait" not in problem
+    page.resize(390)
+    page.go("#/flows/messages?action=orders")
+    until(lambda: page.texts(".undelivered") == [f"Not delivered to {down.address}"], "a phone names the destination")
+    page.go("#/flows/flow/orders")
+    press(page, '[aria-label^="Replay"]')
+    until(lambda: down.address in page.text("replay-count"), "the dialog names it")
+    assert page.driver.execute_script("return [...document.querySelectorAll('dialog, .endpoint')].every((each) => each.scrollWidth <= each.clientWidth)")
+    page.check_widths()
+
+
+@pytest.mark.browser
+def test_a_flow_opens_to_its_details(serve, visit, tmp_path):
+    (tmp_path / "secret").write_text("s" * 32)
+    with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as database:
+        database.executescript("CREATE TABLE customers (id integer PRIMARY KEY); INSERT INTO customers VALUES (1), (2)")
+    mirror = action("shop", sources=["sqlite:a.db?changes=*"], to=["sqlite:b.db?apply=changes&create=yes"])
+    server = serve(mirror + action(hook="github", hook_secret_file="secret", steps=["where true", "select $.n"], to=["file:out"]))
+    server.http.post("/hooks/orders", json={})
+    server.send({"n": 1})
+    page = visit(server, "#/flows")
+    press(page, "[data-action=orders] th a")
+    until(lambda: page.texts("#flow-steps li") == ["where true", "select $.n"], "the steps are listed")
+    until(lambda: "1 refused" in page.texts(".refused")[0], "the refusal is shown")
+    assert page.all("#flow-hook code")[0].text == f"{server.url}/hooks/orders"
+    until(lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "1"])[1], "the charts are its own")
+    page.check_accessible()
+    page.go("#/flows/flow/shop")
+    until(lambda: [row.split()[::2] for row in page.texts("#flow-tables tbody tr")] == [["customers", "2"]], "the tables are listed")
+    assert not page.one("flow-hook").is_displayed()
+    page.check_widths()
+    page.go("#/flows/flow/other")
+    until(lambda: page.text("flow-missing") == "There is no flow named other.", "a missing flow is explained")
 
 
 def test_the_tail_shows_payloads_as_text(serve, visit, tmp_path):
@@ -65,7 +130,7 @@ def test_thirty_equal_failures_are_one_row(serve, make_webhook, visit):
         server.send(number)
     server.send(0, "refunds")
     server.expect_dead_letters(31)
-    page = visit(server, "#/failed")
+    page = visit(server, "#/failed", health="1 flow failing")
     until(lambda: page.texts(".group-count") == ["30", "1"], "there are two groups")
     page.check_accessible()
     webhook.always = None
@@ -138,7 +203,7 @@ def test_steps_are_previewed_while_one_types(serve, visit, tmp_path):
     sent = server.send({"lines": [1, 2]})
     outputs = ['{"line":1}', '{"line":2}']
     expect_lines(tmp_path / "out", outputs)
-    page = visit(server, "#/flows")
+    page = visit(server, "#/flows/flow/orders")
     until(lambda: page.all('.flow-steps [data-label="orders@steps"]'), "the steps are between sources and destinations")
     page.go(f"#/flows/messages/orders/{sent}")
     press(page, ".message-outputs a")

@@ -38,7 +38,7 @@ def test_a_connector_selects_its_own_tests():
     ids = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True, timeout=300).stdout
     for wanted in ("test_redis_recovery.py::", "test_goes_out[redis-copy]", "test_round_trip.py::", "test_stored_formats.py::", "test_layers.py::"):
         assert wanted in ids
-    for unwanted in ("test_goes_out[kafka-copy]", "test_contract.py"):
+    for unwanted in ("test_goes_out[kafka-copy]", "test_a_record_has_its_origin[kafka]", "test_contract.py"):
         assert unwanted not in ids
 
 

@@ -35,6 +35,13 @@ def test_without_dpkg_only_the_build_programs_are_required(bare):
     assert bare.calls() == []
 
 
+def test_a_wrong_purpose_and_a_missing_test_runner_are_named(bare):
+    for purposes in ([], ["build", "tset"]):
+        assert "name one or more of" in bare.run("tools/deps", *purposes, status=2)
+    bare.write("xdist.py", "raise ImportError")
+    assert "pytest-xdist" in bare.run("tools/deps", "build", "test", status=1)
+
+
 @pytest.mark.parametrize("offered", ["clang-16 libboost1.81-dev", "clang-19 libboost1.83-dev"])
 def test_the_suggested_command_names_this_releases_packages(bare, offered):
     fake_apt(bare, offered)

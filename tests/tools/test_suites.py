@@ -46,6 +46,15 @@ def test_a_run_counts_its_tests_and_prints_its_times(project, options, failing, 
         assert line in output
 
 
+@pytest.mark.parametrize(("linters", "failing", "status"), [(0, "none", 0), (3, "none", 0), (1, "none", 1), (0, "benchmarks", 1)])
+def test_the_linters_count_and_end_before_the_timing_tests(project, linters, failing, status):
+    project.fake("ninja", '[ "$FAIL $5" != "benchmarks benchmarks" ]')
+    project.fake("tools/check-style", f"until [ -e $2/reports/pytest.xml ]; do sleep 0.1; done; sleep 1; echo seen: $2/reports/*timing*; exit {linters}")
+    output = project.run("tools/run-tests", "build/some", "--fast", "--lint", status=status, FAIL=failing, OMP_NUM_THREADS="1")
+    assert "seen: build/some/reports/*timing*" in output
+    assert output.splitlines()[-1].startswith("failed: the linters" if status else "4 passed")
+
+
 def test_no_test_runs_after_a_failed_build(project):
     assert project.run("tools/run-tests", "build/some", status=1, FAIL="build") == ""
 
@@ -66,6 +75,16 @@ def test_only_failed_parts_are_run_again(tree):
     assert tree.calls() == ["make soak ARGS="]
     assert f"soak: passed at {second} in" in output
     assert re.search(f"fuzz: passed at {first} .*the tree is now at {second}", output)
+
+
+def test_an_interrupted_run_keeps_no_earlier_pass_of_its_parts(tree):
+    tree.fake("make", '[ "$1" != "$INTERRUPT" ] || kill -TERM 0')
+    tree.commit()
+    tree.run("tools/test-all")
+    tree.run("setsid", "tools/test-all", "soak", "tsan", status=-15, INTERRUPT="soak")
+    tree.calls()
+    tree.run("tools/test-all", "--failed")
+    assert tree.calls() == ["make soak ARGS=", "make check ARGS=tsan"]
 
 
 def test_parts_that_never_ran_have_not_passed(tree):

@@ -3,6 +3,7 @@
 
 import { administer, urlOf } from "./api.js";
 import { h, notify, whileVisible } from "./dom.js";
+import { countTroubles } from "./flow-trouble.js";
 import { health } from "./health.js";
 import { icon } from "./icons.js";
 import { session } from "./session.js";
@@ -19,13 +20,14 @@ function link(name) {
 let refused = false;  // asked again once somebody else uses the page
 document.addEventListener("session-changed", () => (refused = false));
 
-/** How many messages the queue gave up on, and the spool; null where that can't be told. */
-async function failedMessages() {
-  if (refused) return null;
+/** The counts of failed messages and of flows in trouble; none where they can't be read. */
+async function readCounts() {
+  if (refused) return {};
   const { ok, status, data } = await administer("GET", "/system", undefined, { quiet: true });
   refused = status === 401 || status === 403;
   const queue = ok ? data.queue : null;
-  return queue && !queue.error ? (queue.dead_letters ?? 0) + (queue.spool?.dead_letters ?? 0) : null;
+  const waiting = queue && !queue.error ? (queue.dead_letters ?? 0) + (queue.spool?.dead_letters ?? 0) : null;
+  return { waiting, ...countTroubles(ok ? data : {}) };
 }
 
 /**
@@ -39,6 +41,8 @@ export function startBar(bar, { names, trouble, signIn }) {
   const item = (name) => h("li", {}, links[name]);
   const count = h("span", { className: "count", id: "failed-count", hidden: true });
   links.failed.append(count);
+  const flowCount = h("span", { className: "count", id: "flows-count", hidden: true });
+  links.flows.append(flowCount);
 
   const who = h("button", { type: "button", className: "bar-button", id: "who" });
   const rest = h("div", { className: "rest", id: "rest" },
@@ -64,9 +68,14 @@ export function startBar(bar, { names, trouble, signIn }) {
   showSession();
 
   async function refresh() {
-    const [state, waiting] = await Promise.all([health(), failedMessages()]);
-    pill.dataset.tone = state.tone;
-    notify(pill, state.text);
+    const [state, { waiting, failing, troubled }] = await Promise.all([health(), readCounts()]);
+    const showsFlows = state.tone === "good" && failing > 0;
+    pill.dataset.tone = showsFlows ? "bad" : state.tone;
+    pill.href = showsFlows ? "#/flows" : "#/system";
+    notify(pill, showsFlows ? texts.health.failing(failing) : state.text);
+    flowCount.hidden = !troubled;
+    flowCount.dataset.tone = failing ? "bad" : "warn";
+    flowCount.replaceChildren(String(troubled ?? 0), h("span", { className: "visually-hidden" }, ` ${words.inTrouble}`));
     notify(trouble, state.trouble);
     count.hidden = !waiting;
     count.replaceChildren(String(waiting), h("span", { className: "visually-hidden" }, ` ${words.waiting(waiting)}`));

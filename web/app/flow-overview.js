@@ -1,229 +1,134 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every action as its sources and destinations, with their controls, and charts of the last hours.
+// All flows as a table with a filter, those in trouble first.
 
 import { administer } from "./api.js";
-import { barChart } from "./bar-chart.js";
-import { bytes, h, jointed, notify, time, whileVisible } from "./dom.js";
-import { replayDialog } from "./flow-replay.js";
-import { formDialog } from "./form-dialog.js";
+import { h, notify, whileVisible } from "./dom.js";
+import { historyCharts } from "./flow-charts.js";
+import { troublesOf } from "./flow-trouble.js";
 import { icon } from "./icons.js";
+import { keyedList } from "./keyed-list.js";
 import { isSteps, perSecond } from "./system-map.js";
 import { texts } from "./texts.js";
 
+/** @typedef {import("./keyed-list.js").Row} Row */
+
 const words = texts.flows;
-/** @type {Record<string, string>} */
-const tones = { ok: "good", read: "good", failing: "bad", paused: "warn", waiting: "warn", parked: "warn" };
-const chartBars = 60;
+const figures = ["rate", "backlog", "oldest", "dead"];
+const toneOrder = ["bad", "warn", "good"];
 
-/** @typedef {Record<string, any>} Row an action, source or destination of GET /flows */
-/** @typedef {{element: HTMLElement, show: (row: Row) => void}} Part */
-/** @typedef {{post: (path: string, label: string) => void, tell: (text: string) => void}} Controls */
-
-/**
- * Keeps the element of each row that stays, and with it the focus.
- * @param {HTMLElement} list
- * @param {(row: Row) => string} key
- * @param {(row: Row) => Part} make
- * @returns {(rows: Row[]) => void}
- */
-function keyedList(list, key, make) {
-  /** @type {Map<string, Part>} */
-  let parts = new Map();
-  return (rows) => {
-    const shown = new Map(rows.map((row) => [key(row), parts.get(key(row)) ?? make(row)]));
-    for (const [name, part] of parts) if (!shown.has(name)) part.element.remove();
-    rows.forEach((row, index) => {
-      const { element, show } = /** @type {Part} */ (shown.get(key(row)));
-      show(row);
-      if (list.children[index] !== element) list.insertBefore(element, list.children[index] ?? null);
-    });
-    parts = shown;
-  };
-}
-
-/** @param {string} text @param {string} label @param {() => void} onclick */
-const control = (text, label, onclick) => h("button", { type: "button", className: "button ghost small", "aria-label": `${text}: ${label}`, onclick }, text);
-
-/** @param {string} label @param {Controls} controls */
-function resetDialog(label, { tell }) {
-  const newIds = h("input", { type: "checkbox" });
-  const act = async () => {
-    const { ok, message } = await administer("POST", "/sources/reset", { label, new_ids: newIds.checked });
-    if (ok) tell(`${label}: ${message}`);
-    return ok ? "" : message;
-  };
-  formDialog({ title: words.reset, about: words.resetAbout(label), submit: words.reset, act }, h("label", { className: "row" }, newIds, words.replay.newIds));
-}
-
-/** @param {Row} row */
-const figuresOf = (row) =>
-  [
-    perSecond(row.per_second),
-    row.pending !== undefined && words.backlog(row.pending),
-    row.pending > 0 && words.oldest(texts.system.time(row.oldest_seconds)),
-    row.delayed > 0 && words.delayed(row.delayed),
-    row.lag !== undefined && words.lag(row.lag.toLocaleString()),
-    row.lag_bytes !== undefined && words.lag(bytes(row.lag_bytes)),
-    row.retained_bytes !== undefined && words.retained(bytes(row.retained_bytes)),
-    row.owner && words.owner(row.owner),
-  ].filter(Boolean).join(" · ");
-
-/**
- * @param {Row} first
- * @param {Controls} controls
- * @returns {Part}
- */
-function endpoint({ label, source, destination }, controls) {
-  const state = h("span", { className: "pill" });
-  const [figures, why, note] = ["hint number", "why", "hint"].map((className) => h("p", { className, dir: "auto" }));
-  const dead = h("a", { href: `#/failed?${new URLSearchParams({ action: label })}` });
-  let paused = false;
-  const pause = control(words.pause, label, () => controls.post(paused ? "/flows/resume" : "/flows/pause", label));
-  const retry = control(words.retry, label, () => controls.post("/flows/retry", label));
-  const other = source
-    ? control(words.reset, label, () => resetDialog(label, controls))
-    : control(words.replay.open, label, () => replayDialog([label], {}, controls.tell));
-  const element = h(
-    "li",
-    { className: "endpoint", "data-label": label },
-    h("div", { className: "row" }, h("strong", { className: "mono grow" }, ...jointed(source ?? destination)), state),
-    figures,
+/** @param {Row} flow of GET /flows @returns {Row} the texts of its row */
+function summaryOf(flow) {
+  /** @type {Row[][]} */
+  const [sources, all] = [flow.sources, flow.destinations];
+  const destinations = all.filter((row) => !isSteps(row));
+  const sum = (/** @type {string} */ name, rows = all) => rows.reduce((total, row) => total + row[name], 0);
+  const troubles = troublesOf(flow);
+  const { tone, state } = troubles[0] ?? { tone: "good", state: words.states.ok };
+  const route = `${sources.map((row) => row.source).join(", ") || words.table.callers} → ${destinations.map((row) => row.destination).join(", ")}`;
+  const why = troubles.map((trouble) => trouble.why).filter(Boolean).join(" · ");
+  return {
+    action: flow.action,
+    tone,
+    state,
+    route,
     why,
-    note,
-    h("div", { className: "toolbar" }, pause, retry, other, dead),
+    rate: perSecond(sum("per_second", destinations)),
+    backlog: sum("pending") ? sum("pending").toLocaleString() : "",
+    oldest: sum("pending") ? texts.system.time(Math.max(...all.map((row) => row.oldest_seconds))) : "",
+    dead: sum("dead_letters") ? sum("dead_letters").toLocaleString() : "",
+    searched: [flow.action, state, route, why, ...troubles.map((trouble) => trouble.state)].join(" ").toLowerCase(),
+  };
+}
+
+/** @param {Row} first @returns {import("./keyed-list.js").Part} */
+function flowRow({ action }) {
+  const link = h("a", { href: `#/flows/flow/${encodeURIComponent(action)}`, title: action }, action);
+  /** @type {Record<string, HTMLElement>} */
+  const cells = {
+    state: h("span", { className: "pill" }),
+    route: h("p", { className: "clip mono" }),
+    why: h("p", { className: "clip why" }),
+    rate: h("span"),
+    backlog: h("span"),
+    oldest: h("span"),
+    dead: h("a", { href: `#/failed?${new URLSearchParams({ action })}` }),
+  };
+  const onclick = (/** @type {{target: Element}} */ { target }) => target.closest("a") || String(getSelection()) || link.click();
+  const element = h(
+    "tr",
+    { "data-action": action, onclick },
+    h("th", { scope: "row", className: "clip" }, link),
+    h("td", { className: "flow-state" }, cells.state),
+    h("td", { className: "flow-route" }, cells.route, cells.why),
+    ...figures.map((name) => h("td", { className: `number flow-${name}`, "data-name": words.table[name] }, cells[name])),
   );
   return {
     element,
     show(row) {
-      paused = row.state === "paused";
-      state.dataset.tone = tones[row.state] ?? "quiet";
-      notify(state, words.states[row.state] ?? row.state);
-      notify(figures, figuresOf(row));
-      notify(why, row.because);
-      notify(dead, row.dead_letters && words.dead(row.dead_letters));
-      notify(pause, paused ? words.resume : words.pause);
-      pause.setAttribute("aria-label", `${pause.textContent}: ${label}`);
-      pause.hidden = ["parked", "waiting"].includes(row.state);
-      other.hidden = pause.hidden || Boolean(source && !row.position);
-      retry.hidden = !destination || row.state !== "failing";
-      if (row.held_until) note.replaceChildren(`${words.heldUntil} `, time(row.held_until));
-      else if (row.last_error && !row.because) note.replaceChildren(`${words.lastError} `, time(row.last_error_at), `: ${row.last_error}`);
-      else note.replaceChildren(row.position ? words.position(row.position) : "");
-      note.hidden = !note.textContent;
+      element.dataset.tone = cells.state.dataset.tone = row.tone;
+      for (const [name, cell] of Object.entries(cells)) notify(cell, row[name]);
+      cells.route.title = row.route;
+      cells.why.title = row.why;
     },
   };
 }
 
 /**
- * @param {Row} first
- * @param {Controls} controls
- * @returns {Part}
- */
-function flowCard({ action }, controls) {
-  const [sources, steps, destinations] = [words.sources, words.steps, words.destinations].map((name) =>
-    h("ul", { className: "plain endpoints", "aria-label": `${name}: ${action}` })
-  );
-  const [showSources, showSteps, showDestinations] = [sources, steps, destinations].map((list) =>
-    keyedList(list, ({ label }) => label, (row) => endpoint(row, controls))
-  );
-  const callers = h("p", { className: "endpoint hint" }, words.callers);
-  const middle = h("div", { className: "flow-steps" }, steps, icon("arrow"));
-  const full = h("span", { className: "pill", "data-tone": "bad" }, words.full);
-  const refusing = h("span", { className: "pill", "data-tone": "warn" });
-  const refused = h("p", { className: "notice slim refused" });
-  const element = h(
-    "section",
-    { className: "card flow", "data-action": action, "aria-label": action },
-    h(
-      "div",
-      { className: "card-head" },
-      h("h2", {}, action),
-      full,
-      refusing,
-      h("a", { href: `#/flows/preview?${new URLSearchParams({ action })}`, "aria-label": `${words.preview.open}: ${action}` }, words.preview.open),
-      h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
-    ),
-    refused,
-    h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), middle, destinations),
-  );
-  return {
-    element,
-    show(flow) {
-      showSources(flow.sources);
-      showSteps(flow.destinations.filter(isSteps));
-      showDestinations(flow.destinations.filter((/** @type {Row} */ row) => !isSteps(row)));
-      middle.hidden = !steps.childElementCount;
-      callers.hidden = flow.sources.length > 0;
-      sources.hidden = !callers.hidden;
-      full.hidden = !flow.full;
-      notify(refusing, flow.refusing && texts.access.refusing);
-      notify(refused, flow.refused && texts.access.refused(flow));
-    },
-  };
-}
-
-/** @returns {{element: HTMLElement, refresh: () => Promise<void>}} */
-function historyCharts() {
-  const names = Object.keys(words.charts);
-  const charts = names.map((name) => barChart(words.charts[name], { tone: name === "dead_lettered" ? "bad" : "accent" }));
-  const element = h(
-    "section",
-    { className: "card flow-charts", id: "flow-charts", "aria-label": words.history, hidden: true },
-    ...charts.map((chart) => chart.element),
-  );
-  async function refresh() {
-    const { ok, data } = await administer("GET", "/flows/history", undefined, { quiet: true });
-    element.hidden = !ok || !data.length;
-    if (element.hidden) return;
-    const end = Date.parse(data.at(-1).at) + 60000;
-    const width = 60000 * Math.ceil((end - Date.parse(data[0].at)) / 60000 / chartBars);
-    names.forEach((name, index) => {
-      /** @type {(a: number, b: number) => number} */
-      const combine = name === "backlog" ? Math.max : (a, b) => a + b;
-      const bars = Array.from({ length: chartBars }, (_, at) => ({ start: end - (chartBars - at) * width, end: end - (chartBars - at - 1) * width, value: 0 }));
-      for (const minute of data) {
-        const bar = bars[Math.floor((Date.parse(minute.at) - bars[0].start) / width)];
-        bar.value = combine(bar.value, minute[name]);
-      }
-      const total = bars.reduce((sum, { value }) => combine(sum, value), 0).toLocaleString();
-      charts[index].show(bars, name === "backlog" ? words.atMost(total) : total);
-    });
-  }
-  return { element, refresh };
-}
-
-/**
- * @param {(text: string, tone?: string) => void} tell shows the outcome of a command
+ * @param {(address: string, options?: {replace: boolean}) => void} go
  * @param {(answer?: {status?: number, message: string}) => void} failed called with each answer of GET /flows that is an error, and with nothing after a good one
- * @returns {{element: HTMLElement, leave: () => void}}
+ * @returns {{element: HTMLElement, update: (address: import("./flow-search.js").Address) => void, leave: () => void}}
  */
-export function flowOverview(tell, failed) {
+export function flowOverview(go, failed) {
   const charts = historyCharts();
-  const cards = h("div", { className: "stack", id: "flow-list" });
+  const filter = h("input", { type: "search", id: "flow-filter", placeholder: words.table.filter, "aria-label": words.table.filter });
+  const count = h("span", { className: "hint", id: "flow-summary", role: "status" });
+  const body = h("tbody", { id: "flow-list" });
+  const headings = ["name", "state", "route", ...figures].map((name) =>
+    h("th", { scope: "col", className: `flow-${name}${figures.includes(name) ? " number" : ""}` }, words.table[name])
+  );
+  const card = h(
+    "section",
+    { className: "card flow-table", "aria-label": words.overview, hidden: true },
+    h("div", { className: "toolbar" }, filter, count),
+    h("table", { className: "table" }, h("thead", {}, h("tr", {}, ...headings)), body),
+  );
   const empty = h("section", { className: "card empty", hidden: true }, icon("flows"), h("strong", {}, words.none), words.noneHint);
-  /** @type {Controls} */
-  const controls = {
-    tell,
-    async post(path, label) {
-      const { ok, message } = await administer("POST", path, { label });
-      tell(`${label}: ${message}`, ok ? "good" : "bad");
-      await refresh();
-    },
-  };
-  const show = keyedList(cards, ({ action }) => action, (flow) => flowCard(flow, controls));
-  let version = 0;
+  const showRows = keyedList(body, ({ action }) => action, flowRow);
+  /** @type {Row[]} */
+  let rows = [];
 
-  async function refresh() {
-    const mine = ++version;
-    const answer = await administer("GET", "/flows", undefined, { quiet: true });
-    if (mine !== version) return;
-    failed(answer.ok ? undefined : answer);
-    cards.classList.toggle("stale", !answer.ok);
-    if (!answer.ok) return;
-    show(answer.data);
-    empty.hidden = answer.data.length > 0;
+  function show() {
+    /** @type {string[]} */
+    const terms = filter.value.toLowerCase().split(/\s+/);
+    const matching = rows.filter(({ searched }) => terms.every((term) => searched.includes(term)));
+    showRows(matching);
+    notify(count, words.table.count(matching.length, rows.length, rows.filter(({ tone }) => tone !== "good").length));
   }
 
+  async function refresh() {
+    const answer = await administer("GET", "/flows", undefined, { quiet: true });
+    failed(answer.ok ? undefined : answer);
+    card.classList.toggle("stale", !answer.ok);
+    if (!answer.ok) return;
+    rows = answer.data.map(summaryOf);
+    rows.sort((a, b) => toneOrder.indexOf(a.tone) - toneOrder.indexOf(b.tone));
+    card.hidden = !rows.length;
+    empty.hidden = !card.hidden;
+    show();
+  }
+
+  filter.addEventListener("input", () => {
+    show();
+    go(filter.value ? `#/flows?${new URLSearchParams({ q: filter.value })}` : "#/flows", { replace: true });
+  });
   const stops = [whileVisible(2, refresh), whileVisible(10, charts.refresh)];
-  return { element: h("div", { className: "stack" }, charts.element, cards, empty), leave: () => stops.forEach((stop) => stop()) };
+  return {
+    element: h("div", { className: "stack" }, card, charts.element, empty),
+    update({ query }) {
+      if (filter.value === (query.get("q") ?? "")) return;
+      filter.value = query.get("q") ?? "";
+      show();
+    },
+    leave: () => stops.forEach((stop) => stop()),
+  };
 }

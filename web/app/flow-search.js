@@ -2,7 +2,7 @@
 // The search over the messages of all flows, with a live tail. `#/flows/messages/<action>/<id>` has one open; the query holds the filters.
 
 import { administer } from "./api.js";
-import { debounce, h, notify, time, whileVisible } from "./dom.js";
+import { debounce, h, jointed, notify, time, whileVisible } from "./dom.js";
 import { anyAction, messageParts, statePill } from "./flow-message.js";
 import { replayDialog } from "./flow-replay.js";
 import { highlighted } from "./highlight.js";
@@ -16,7 +16,7 @@ const pageSize = 50;
 const shownAtMost = 1000;
 const previewed = 300;
 
-/** @typedef {{id: string, action: string, at: string, payload: string, destinations: {state: string}[]}} Message a row of GET /flows/messages */
+/** @typedef {{id: string, action: string, at: string, payload: string, destinations: {label: string, state: string}[]}} Message a row of GET /flows/messages */
 /** @typedef {{path: string[], query: URLSearchParams}} Address */
 
 /** The part of a payload around its first match. @param {string} payload @param {string} text */
@@ -95,6 +95,7 @@ export function flowSearch(go, tell, failed) {
   /** @param {Message} message */
   function row({ id, action, at, payload, destinations }) {
     const states = [...new Set(destinations.map(({ state }) => state))];
+    const undelivered = destinations.filter(({ state }) => state === "waiting" || state === "dead").map(({ label }) => label.slice(label.indexOf("@") + 1));
     return h(
       "li",
       { "data-id": id },
@@ -105,6 +106,7 @@ export function flowSearch(go, tell, failed) {
         h("span", { className: "tag clip" }, action),
         h("span", { className: "entry-data mono", dir: "auto" }, ...excerpt(payload, filters.get("q") ?? "")),
         h("span", { className: "toolbar" }, ...states.map((state) => statePill(state))),
+        undelivered.length ? h("span", { className: "hint undelivered" }, texts.flows.undelivered, ...jointed(undelivered.join(", "))) : "",
       ),
     );
   }

@@ -15,7 +15,14 @@ secretGenerator:
       - secrets/dsn
       - secrets/mongo_uri
       - secrets/amqp_uri
+  # Brokers share their flows through PostgreSQL: docs/deployment/cluster.md.
+  - name: flexiconnect-journal
+    files:
+      - secrets/journal_url
 configMapGenerator:
+  - name: flexiconnect-flows
+    files:
+      - flows.toml
   - name: flexiconnect
     behavior: merge
     literals:
@@ -25,6 +32,8 @@ configMapGenerator:
       - FLEXI_HTTP_TRUSTED_PROXIES=10.244.0.0/16
       - FLEXI_HTTP_ALLOWED_ORIGINS=https://page.example.com
 patches:
+  - path: broker.yaml
+  - path: listener.yaml
   # The largest request body that the ingress accepts; GitHub's webhooks need 25m.
   - patch: |
       apiVersion: networking.k8s.io/v1

@@ -12,7 +12,7 @@ using drivers::sqlite::Connection;
 namespace {
 
 const char* source_consequence(std::string_view kind) {
-  if (kind == "file" || kind == "postgres" || kind == "cron" || kind == "events")
+  if (kind == "file" || kind == "postgres" || kind == "mysql" || kind == "cron" || kind == "events")
     return "resumes at the position in the backup, so later messages may be read again";
   return "its server tracks the position, so messages acknowledged since the backup are not read again";
 }

@@ -65,7 +65,8 @@ void print_connector(const Connector& connector) {
   for (const auto& [role, options] : roles_of(connector)) {
     std::cout << "\nOptions as a " << role << ":\n";
     for (const auto& option : options)
-      std::cout << "  " << std::left << std::setw(18) << option.key << option.doc << (option.value.empty() ? "" : " [default: " + option.value + "]") << "\n";
+      std::cout << "  " << std::left << std::setw(18) << option.key + " " << option.doc << (option.value.empty() ? "" : " [default: " + option.value + "]")
+                << "\n";
   }
 }
 
@@ -117,7 +118,7 @@ int show_connectors(const ConnectorsOptions& options) {
   } else if (!options.name.empty()) {
     print_connector(*chosen.front());
   } else {
-    for (const auto* connector : chosen) std::cout << std::left << std::setw(10) << connector->schemes.front() << connector->summary << "\n";
+    for (const auto* connector : chosen) std::cout << std::left << std::setw(12) << connector->schemes.front() << connector->summary << "\n";
     std::cout << "\nAn http:// or https:// destination is a webhook. For options and guarantees, add a name: `flexiconnect connectors file`\n";
   }
   return exit_ok;

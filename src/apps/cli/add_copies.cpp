@@ -4,6 +4,7 @@
 #include "apps/cli/commands.hpp"
 #include "apps/cli/copy_report.hpp"
 #include "apps/cli/exchange.hpp"
+#include "apps/cli/mirror_commands.hpp"
 #include "apps/copy/saved_copies.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
@@ -23,18 +24,6 @@ struct CopiesOptions {
   std::vector<std::string> ids{};
   bool json = false, all = false, force = false;
 };
-
-int report_copy_error(const core::Error& error) {
-  std::cerr << "flexiconnect: " << error.message << (error.detail.empty() ? "" : " (" + error.detail + ")") << "\n";
-  return exit_refused;
-}
-
-int copy_messages(Settings settings, const CopyOptions& options) {
-  if (settings.log_level == "info") settings.log_level = "warning";  // the report says the rest
-  CopyReport report(options.request);
-  const auto copied = copy(settings, options.request, {std::bind_front(&CopyReport::progress, &report), std::bind_front(&CopyReport::notice, &report)});
-  return copied ? report.finish(copied.value(), options.json) : report_copy_error(copied.error());
-}
 
 int list_copies(const Settings& settings, bool as_json) {
   const auto copies = list_saved_copies(settings.data_dir);
@@ -73,7 +62,7 @@ void add_copy(Commands& commands) {
   auto& request = options.request;
   auto& command = commands.add(
       commands.app, "copy", "Copy messages from a source to destinations, in order and resumably",
-      [&] { return commands.with_settings([&](const Settings& settings) { return copy_messages(settings, options); }); }, kServe);
+      [&] { return commands.with_settings([&](const Settings& settings) { return run_reported_copy(settings, request, options.json); }); }, kServe);
   command.add_option("source", request.from, "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")->required();
   command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")->required();
   command.add_option("--step", request.steps, "Process each message, e.g. 'select $.id, $.name'; repeat it for further steps")->allow_extra_args(false);
@@ -87,6 +76,10 @@ void add_copy(Commands& commands) {
   command.add_option("--rejects", request.rejects, "Write the failed messages and their reasons to this file, as JSON Lines")->type_name("FILE");
   command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")->excludes(peek, restart);
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed messages after this run");
+  command.add_flag("--no-wait", request.no_wait, "End a first run if a login is refused or a name does not exist, instead of retrying");
+  command.add_option("--take-over", request.take_over, "Continue another copy of this source, and deliver its messages to these destinations")
+      ->type_name("ID")
+      ->excludes(peek, restart);
   command.add_flag("--json", options.json, "Print the summary as JSON");
   commands.add_data_dir(command);
   command.footer("It ends with the source, or at Ctrl-C; the same command resumes where it stopped. `flexiconnect connectors` describes the addresses.");
@@ -118,6 +111,8 @@ void add_saved_copies(Commands& commands) {
 void add_copies(Commands& commands) {
   add_try(commands);
   add_copy(commands);
+  add_mirror(commands);
+  add_verify(commands);
   add_saved_copies(commands);
   add_connectors(commands);
 }

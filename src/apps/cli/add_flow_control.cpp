@@ -2,13 +2,14 @@
 // The commands `flows` and `top`.
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <cmath>
 #include <iostream>
-#include <thread>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/exchange.hpp"
+#include "apps/cli/screen.hpp"
 #include "apps/cli/table.hpp"
 
 namespace flexi::apps::cli {
@@ -33,9 +34,17 @@ std::string age_text(std::int64_t seconds) {
   return seconds < 120 ? std::to_string(seconds) + "s" : seconds < 7200 ? std::to_string(seconds / 60) + "m" : std::to_string(seconds / 3600) + "h";
 }
 
-std::string overview_table(const json::array& flows, std::size_t width) {
-  if (flows.empty()) return "no flows: add an action with `to` or `from` (docs/guides/flows.md)\n";
-  std::vector<std::vector<std::string>> rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "OWNER", "DETAILS"}};
+std::vector<std::string> table_progress_row(const json::object& table) {
+  const auto total = text(table, "state") == "following" || text(table, "estimated_rows") == "0" ? "" : " of about " + text(table, "estimated_rows");
+  const auto details = text(table, "copied_rows") + total + " rows and " + text(table, "changes") + " changes read";
+  return {"table", text(table, "name"), text(table, "state"), "", "", "", "", "", details};
+}
+
+using OverviewRows = std::vector<std::vector<std::string>>;
+
+OverviewRows overview_rows(const json::array& flows, bool has_all_tables) {
+  if (flows.empty()) return {{"no flows: add an action with `to` or `from` (docs/guides/flows.md)"}};
+  OverviewRows rows{{"", "LABEL", "STATE", "RATE/S", "BACKLOG", "OLDEST", "DEAD", "OWNER", "DETAILS"}};
   for (const auto& element : flows) {
     const auto& flow = element.as_object();
     if (flow.contains("last_refusal"))
@@ -48,6 +57,9 @@ std::string overview_table(const json::array& flows, std::size_t width) {
       auto details = text(row, row.contains("because") ? "because" : "position");
       if (row.contains("retained_bytes")) details += " (" + std::to_string(row.at("retained_bytes").to_number<std::int64_t>() >> 20) + " MiB of WAL retained)";
       rows.push_back({"from", text(row, "label"), state, rate_text(row), lag, "", "", text(row, "owner"), details});
+      for (const auto& table : list(row, "tables"))  // a screen that is redrawn has no room for all
+        if (const auto progress = text(table.as_object(), "state"); has_all_tables || progress == "copying" || progress == "failing")
+          rows.push_back(table_progress_row(table.as_object()));
     }
     for (const auto& destination : list(flow, "destinations")) {
       const auto& row = destination.as_object();
@@ -58,15 +70,54 @@ std::string overview_table(const json::array& flows, std::size_t width) {
   }
   if (std::all_of(rows.begin() + 1, rows.end(), [](auto& row) { return row.end()[-2].empty(); }))
     for (auto& row : rows) row.erase(row.end() - 2);  // only a cluster has owners
-  return format_table(rows, width);
+  return rows;
+}
+
+/// 2: messages cannot move; 1: something needs attention; 0: all is well.
+int trouble_level(const json::value& element) {
+  const auto& flow = element.as_object();
+  int level = text(flow, "full") == "true" ? 2 : text(flow, "refusing") == "true" ? 1 : 0;
+  for (const auto* part : {"sources", "destinations"})
+    for (const auto& row : list(flow, part)) {
+      const auto state = text(row.as_object(), "state"), dead = text(row.as_object(), "dead_letters");
+      if (state == "failing") return 2;
+      if (state == "paused" || state == "waiting" || state == "parked" || (!dead.empty() && dead != "0")) level = std::max(level, 1);
+    }
+  return level;
+}
+
+/// Keeps both ends, because addresses often differ only at the end.
+void shorten_label(std::string& label, std::size_t bytes) {
+  if (label.size() <= bytes) return;
+  const auto character_at = [&label](std::size_t at) {
+    while (at < label.size() && (static_cast<unsigned char>(label[at]) & 0xC0) == 0x80) ++at;
+    return at;
+  };
+  label = label.substr(0, character_at(bytes / 2)) + "…" + label.substr(character_at(label.size() - bytes / 2 + 1));
+}
+
+/// Leaves the last row to the cursor.
+std::string overview_screen(const std::string& url, json::array flows) {
+  const auto [columns, height] = Screen::size();
+  std::stable_sort(flows.begin(), flows.end(), [](const auto& a, const auto& b) { return trouble_level(a) > trouble_level(b); });
+  const auto troubled = std::ranges::count_if(flows, [](auto& flow) { return trouble_level(flow) > 0; });
+  auto rows = overview_rows(flows, false);
+  std::string rest;
+  if (const auto room = std::max<std::size_t>(height, 4) - 2; rows.size() > room) {
+    rest = format_table({{std::to_string(rows.size() - room + 1) + " more rows: `flexiconnect flows list` shows all"}}, columns);
+    rows.resize(room - 1);
+  }
+  for (auto& row : rows)
+    if (row.size() > 1) shorten_label(row[1], std::max<std::size_t>(columns * 3 / 10, 12));
+  const auto title = "flows: " + std::to_string(flows.size()) + ", in trouble: " + std::to_string(troubled) + "  " + url + "  (q quits)";
+  return "\x1b[H\x1b[2J" + format_table({{title}}, columns) + format_table(rows, columns) + rest;
 }
 
 int print_overview(const Target& target, bool redraws) {
   return with_answer(target, {.url = "/flows"}, [&](const Envelope& answer) {
     const auto& flows = list(answer.body, "data");
     if (target.json) std::cout << json::serialize(flows) << std::endl;
-    else
-      std::cout << (redraws ? "\x1b[H\x1b[2J" + target.url + "  (Ctrl-C ends)\n\n" : "") << overview_table(flows, redraws ? terminal_width() : 0) << std::flush;
+    else std::cout << (redraws ? overview_screen(target.url, flows) : format_table(overview_rows(flows, true))) << std::flush;
     return exit_ok;
   });
 }
@@ -74,9 +125,10 @@ int print_overview(const Target& target, bool redraws) {
 /// On a terminal, it outlasts a restart of the server.
 int run_top(const Target& target, const TopOptions& options) {
   if (options.once || ::isatty(STDOUT_FILENO) == 0) return print_overview(target, false);
+  const Screen screen;
   for (bool first = true;; first = false) {
     if (const int code = print_overview(target, !target.json); code != exit_ok && (first || code != exit_unreachable)) return code;
-    std::this_thread::sleep_for(std::chrono::duration<double>(options.interval_seconds));
+    if (!screen.wait(std::chrono::milliseconds(std::llround(1000 * options.interval_seconds)))) return exit_ok;
   }
 }
 
@@ -109,7 +161,7 @@ void add_flow_control(Commands& commands) {
 
   auto& options = commands.keep<TopOptions>();
   auto& top = commands.add(
-      commands.app, "top", "Watch the flows", [&] { return run_top(commands.reached(), options); }, kAsk);
+      commands.app, "top", "Watch the flows, those in trouble first; q quits", [&] { return run_top(commands.reached(), options); }, kAsk);
   top.add_flag("--once", options.once, "Print once, as when the output is not a terminal");
   top.add_option("--interval", options.interval_seconds, "Seconds between updates")->capture_default_str()->check(CLI::Range(0.1, 3600.0));
   commands.add_target(top);

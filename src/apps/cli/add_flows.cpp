@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds kBacklogRequestTime(20'000);
 struct FlowArguments {
   std::string label{}, to{}, from{};
   bool fresh = false, yes = false, new_ids = false;
+  std::vector<std::string> tables{};
 };
 
 int list_endpoints(const Target& target, const std::string& what, std::initializer_list<const char*> counts) {
@@ -82,9 +83,12 @@ int resume_waiting(const Target& target, const FlowArguments& arguments) {
 }
 
 int reset_position(const Target& target, const FlowArguments& arguments) {
-  if (!arguments.yes && !ask_yes_or_no("Read " + arguments.label + " again from its beginning, for all destinations of its action?", false))
+  const auto what = arguments.tables.empty() ? arguments.label + " again from its beginning" : "these tables of " + arguments.label + " again";
+  if (!arguments.yes && !ask_yes_or_no("Read " + what + ", for all destinations of its action?", false))
     return report(core::cancelled("nothing was reset; --yes confirms"));
-  HttpCall request{.method = "POST", .url = "/sources/reset", .body = json::serialize(json::object{{"label", arguments.label}, {"new_ids", arguments.new_ids}})};
+  json::object parameters{{"label", arguments.label}, {"new_ids", arguments.new_ids}};
+  if (!arguments.tables.empty()) parameters["tables"] = json::array(arguments.tables.begin(), arguments.tables.end());
+  HttpCall request{.method = "POST", .url = "/sources/reset", .body = json::serialize(parameters)};
   return with_answer(target, std::move(request), [&](const Envelope& answer) {
     std::cout << (target.json ? json::serialize(answer.body) : answer.message()) << "\n";
     return exit_ok;
@@ -127,6 +131,7 @@ void add_sources(Commands& commands, FlowArguments& arguments) {
   auto& reset = commands.add(parent, "reset", "Read a source again from its beginning", [&] { return reset_position(commands.reached(), arguments); });
   reset.add_option("label", arguments.label, "The source, as listed: orders@shop")->required();
   reset.add_flag("--new-ids", arguments.new_ids, "Give its messages new ids, so that destinations that have them store them again");
+  reset.add_option("--table", arguments.tables, "Of a change source: take a new snapshot of only this table; repeatable")->allow_extra_args(false);
   reset.add_flag("-y,--yes", arguments.yes, "Don't ask; required without a terminal");
   commands.add_target(reset);
 }

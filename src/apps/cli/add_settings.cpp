@@ -8,6 +8,7 @@
 #include "apps/config/access_settings.hpp"
 #include "apps/config/settings_page.hpp"
 #include "apps/server/try_endpoints.hpp"
+#include "drivers/endpoint/certificate_errors.hpp"
 #include "services/mail/mail_templates.hpp"
 
 namespace flexi::apps::cli {
@@ -30,7 +31,7 @@ constexpr std::chrono::milliseconds kTryFor{5'000};
 
 int try_all(const Settings& settings) {
   int code = exit_ok;
-  for (const auto& [path, name, found] : try_endpoints(settings.actions, kTryFor)) {
+  for (const auto& [path, name, found] : try_endpoints(settings, kTryFor)) {
     if (found) {
       std::cout << path << ": " << name << " is there" << (found.value().empty() ? "" : ", " + found.value()) << "\n";
     } else if (found.error().kind == core::ErrorKind::unimplemented) {
@@ -43,7 +44,7 @@ int try_all(const Settings& settings) {
   if (settings.has_shared_journal()) {
     const auto probed = stores::journal::probe_shared(settings.journal);
     if (probed) std::cout << "journal.url: " << probed.value() << "\n";
-    else std::cerr << "journal.url: " << probed.error().message << "\n", code = exit_unreachable;
+    else std::cerr << "journal.url: " << drivers::explain_certificate_error("the database", probed.error()).message << "\n", code = exit_unreachable;
   }
   std::cout.flush();
   std::_Exit(code);  // who did not answer is still waited for, on a thread

@@ -24,6 +24,15 @@ HttpTls tls_of(const runtime::net::TlsOptions& options, bool here) {
   return tls;
 }
 
+std::string comparable_url(std::string url) {
+  if (url.ends_with(']') || url.find(':') == url.rfind(':')) url += url.starts_with("https:") ? ":443" : ":80";
+  constexpr std::string_view kLocalhost = "://localhost:";
+  if (const auto at = url.find(kLocalhost); at != url.npos) url.replace(at, kLocalhost.size(), "://127.0.0.1:");
+  return url;
+}
+
+bool is_loopback_url(const std::string& url) { return comparable_url(url).find("://127.") != url.npos || url.find("://[::1]") != url.npos; }
+
 int run_valid(const LoadedSettings& loaded, const Commands::Run& run) {
   for (const auto& problem : loaded.problems) std::cerr << problem.path << ": " << problem.message << "\n";
   return loaded.problems.empty() ? run(loaded.settings) : int{exit_refused};
@@ -71,7 +80,7 @@ void Commands::add_target(CLI::App& command, bool with_json) {
   command.get_option("--url")->envname("FLEXI_URL");
   command
       .add_option("--token-file", target.token_file,
-                  "File with an API key or the administrator's token (default without --url: admin_token_file in the settings)")
+                  "File with an API key or the administrator's token (default: admin_token_file, for the server in the settings)")
       ->envname("FLEXI_ADMIN_TOKEN_FILE");
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");
 }
@@ -91,11 +100,12 @@ void Commands::add_folder_or_server(CLI::App& command) {
 
 const Target& Commands::reached() {
   const bool here = target.url.empty();
-  if (!here && !target.url.starts_with("https:")) return target;
+  if (!here && !target.token_file.empty() && !target.url.starts_with("https:")) return target;
   const auto settings = flags.load().settings;
   if (here) target.url = settings.local_url();
-  if (here && target.token_file.empty() && settings.distrusts_loopback() && ::access(settings.admin_token_file.c_str(), R_OK) == 0)
-    target.token_file = settings.admin_token_file;
+  // The token goes only to the server that these settings describe.
+  const bool needs_token = comparable_url(target.url) == comparable_url(settings.local_url()) && (settings.distrusts_loopback() || !is_loopback_url(target.url));
+  if (needs_token && target.token_file.empty() && ::access(settings.admin_token_file.c_str(), R_OK) == 0) target.token_file = settings.admin_token_file;
   target.tls = tls_of(settings.tls, here);
   return target;
 }

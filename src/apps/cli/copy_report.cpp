@@ -6,10 +6,13 @@
 
 #include <algorithm>
 #include <csignal>
+#include <functional>
 #include <iostream>
+#include <utility>
 
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/exchange.hpp"
+#include "apps/flows/table_progress.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
@@ -19,7 +22,25 @@ namespace {
 bool is_terminal() { return ::isatty(STDERR_FILENO) != 0; }
 const char* erase_line() { return is_terminal() ? "\r\x1b[K" : ""; }
 
-std::string counted(std::integral auto count, const std::string& noun) { return std::to_string(count) + " " + noun + (count == 1 ? "" : "s"); }
+std::string mirror_summary(const Copied& copied) {
+  return counted(copied.tables.size(), "table") + ": " + std::to_string(copied.read) + " rows and changes read, " + std::to_string(copied.written) +
+         " written, " + (copied.filtered == 0 ? "" : std::to_string(copied.filtered) + " filtered, ") + std::to_string(copied.waiting) + " waiting, " +
+         std::to_string(copied.failed) + " failed";
+}
+
+/// "3 of 8 tables, orders 40%, "
+std::string tables_progress(const Copied& copied) {
+  using Table = core::TableProgress;
+  if (copied.tables.empty()) return {};
+  const auto all = counted(copied.tables.size(), "table") + ", ";
+  const auto following = std::ranges::count(copied.tables, Table::State::following, &Table::state);
+  if (following == std::ssize(copied.tables)) return "following " + all;
+  auto text = std::to_string(following) + " of " + all;
+  for (const auto& [name, state, rows, estimate, changes] : copied.tables)
+    if (state == Table::State::copying)
+      text += printable(name) + " " + (rows < estimate ? std::to_string(100 * rows / estimate) + "%" : counted(rows, "row")) + ", ";
+  return text;
+}
 
 std::string summary_of(const Copied& copied) {
   return counted(copied.read, "message") + ", " + std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed, " +
@@ -46,10 +67,51 @@ std::string json_summary(const Copied& copied, double seconds) {
   runtime::JsonWriter json;
   json.begin_object().field("end", state_name(copied.end)).field("read", copied.read).field("written", copied.written).field("filtered", copied.filtered);
   json.field("duplicates", copied.duplicates).field("failed", copied.failed).field("waiting", copied.waiting).field("escaped_cells", copied.escaped_cells);
+  json.field("waiting_elsewhere", copied.waiting_elsewhere);
+  write_table_progress(json, copied.tables);
   return json.field("already_there", copied.skipped).field("seconds", seconds).field("error", copied.failure).field("state", copied.folder).end_object().take();
 }
 
 }  // namespace
+
+std::string printable_lines(std::string_view text) {
+  auto clean = printable(text);
+  for (auto at = text.find('\n'); at != text.npos; at = text.find('\n', at + 1)) clean[at] = '\n';
+  return clean;
+}
+
+int report_copy_error(const core::Error& error) {
+  std::cerr << "flexiconnect: " << printable_lines(error.message + (error.detail.empty() ? "" : " (" + error.detail + ")")) << "\n";
+  return exit_refused;
+}
+
+int run_reported_copy(Settings settings, CopyRequest request, bool as_json) {
+  request.on_terminal = is_terminal();
+  if (settings.log_level == "info") settings.log_level = "warning";  // the report says the rest
+  CopyReport report(request);
+  CopyObserver observer{.progress = std::bind_front(&CopyReport::progress, &report), .notice = std::bind_front(&CopyReport::notice, &report)};
+  if (request.is_mirror || request.on_terminal) observer.failure = std::bind_front(&CopyReport::failure, &report);
+  const auto copied = copy(settings, request, observer);
+  return copied ? report.finish(copied.value(), as_json) : report_copy_error(copied.error());
+}
+
+void CopyReport::failure(const core::Error& error) {
+  constexpr std::size_t kMaxFailures = 100;
+  std::lock_guard lock(mutex_);
+  if (failures_.size() == kMaxFailures) failures_.clear();
+  if (!failures_.insert(error.message).second) return;
+  // The detail has its own line, because the message may end with SQL.
+  const auto detail = error.message.find(error.detail) == std::string::npos ? "  (" + printable(error.detail) + ")\n" : "";
+  std::cerr << erase_line() + ("flexiconnect: " + printable_lines(error.message)) + "\n" + detail;
+}
+
+void CopyReport::announce_tables(const Copied& copied) {
+  if (!request_.is_mirror) return;
+  for (const auto& [name, state, rows, estimate, changes] : copied.tables) {
+    const auto complete_rows = state == core::TableProgress::State::following ? rows : 0;
+    if (std::exchange(announced_rows_[name], complete_rows) != complete_rows && complete_rows > 0) notice(name + ": " + counted(rows, "row") + " read");
+  }
+}
 
 void CopyReport::notice(std::string_view text) {
   std::lock_guard lock(mutex_);
@@ -67,15 +129,21 @@ std::string CopyReport::bar(const Copied& copied) const {
 }
 
 void CopyReport::progress(const Copied& copied) {
+  announce_tables(copied);
   std::lock_guard lock(mutex_);
+  if (std::exchange(written_, copied.written) < copied.written && copied.failure.empty() && std::exchange(was_failing_, false)) {
+    failures_.clear();
+    std::cerr << std::string(erase_line()) + "continuing\n";
+  }
+  was_failing_ |= !copied.failure.empty() && !failures_.empty();
+  const auto reason = is_terminal() || failures_.contains(copied.failure) ? "retrying; see above" : printable(copied.failure);
   const auto now = Clock::now();
   if (const std::chrono::duration<double> since = now - sampled_at_; since.count() >= 1 || rate_ == 0) {
     rate_ = static_cast<double>(copied.written + copied.filtered - std::exchange(sampled_count_, copied.written + copied.filtered)) / since.count();
     sampled_at_ = now;
   }
-  auto line =
-      bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " + std::to_string(copied.read) + " read, " + std::to_string(copied.waiting) +
-      " waiting, " + std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + printable(copied.failure) + ")");
+  auto line = tables_progress(copied) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " + std::to_string(copied.read) + " read, " +
+              std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
   if (!is_terminal()) {
     if (now - logged_at_ >= std::chrono::seconds(30)) logged_at_ = now, std::cerr << line + "\n";
   } else if (::isatty(STDOUT_FILENO) == 0 || std::ranges::count(request_.to, "-") == 0) {
@@ -86,15 +154,19 @@ void CopyReport::progress(const Copied& copied) {
 }
 
 void CopyReport::advise(const Copied& copied) {
-  if (copied.failed > std::ssize(copied.reasons)) notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
-  for (const auto& reason : copied.reasons) notice(reason);
-  if (copied.end == Copied::End::source_failed) notice("flexiconnect: " + copied.failure);
+  if (!is_terminal() || copied.failed_earlier > 0) {  // otherwise the log has just shown them
+    if (copied.failed > std::ssize(copied.reasons)) notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
+    for (const auto& reason : copied.reasons) notice(reason);
+  }
+  if (copied.end == Copied::End::source_failed && !failures_.contains(copied.failure)) notice("flexiconnect: " + copied.failure);
   if (copied.skipped > 0) notice("a destination already had the id of " + counted(copied.skipped, "message") + ", and has kept what it had");
   if (copied.escaped_cells > 0) notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add ?escape_formulas=no)");
   if (copied.folder.empty()) return;
-  if (copied.failed > 0 && !request_.discard_failed)
+  if (copied.failed > 0 && request_.is_mirror)  // sending them again would overwrite later changes
+    notice("the mirror lacks the failed changes, which --rejects FILE saves. Once their cause is fixed, add --snapshot TABLE --discard-failed");
+  else if (copied.failed > 0 && !request_.discard_failed)
     notice("failed messages are kept. Run the same command with --rejects FILE to save them, --retry-failed to send them again, or --discard-failed");
-  if (copied.failed_earlier > 0)
+  if (copied.failed_earlier > 0 && !request_.is_mirror)
     notice(counted(copied.failed_earlier, "message") +
            " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed would send the old values. "
            "If you have corrected only the destination or its options, use --retry-failed");
@@ -107,10 +179,13 @@ void CopyReport::advise(const Copied& copied) {
 int CopyReport::finish(const Copied& copied, bool as_json) {
   constexpr int kExitBrokenPipe = 128 + SIGPIPE;  // as for any program in a pipeline
   const bool is_broken = copied.end == Copied::End::broken_pipe;
+  announce_tables(copied);
   if (!is_broken || !copied.folder.empty()) advise(copied);
   const bool uses_stdout = std::ranges::any_of(request_.to, [](auto& to) { return to == "-" || to == "file:-" || to.starts_with("file:-?"); });
+  std::cerr << erase_line();
   if (as_json) (uses_stdout ? std::cerr : std::cout) << json_summary(copied, seconds()) << std::endl;
-  else if (!is_broken && (copied.end != Copied::End::source_failed || copied.read > 0 || copied.written > 0)) notice(summary_of(copied));
+  else if (!is_broken && (copied.end != Copied::End::source_failed || copied.read > 0 || copied.written > 0))
+    notice(request_.is_mirror ? mirror_summary(copied) : summary_of(copied));
   if (is_broken) return kExitBrokenPipe;
   return copied.failed > 0 || copied.waiting > 0 || copied.has_unread || copied.end == Copied::End::source_failed ? exit_refused : exit_ok;
 }

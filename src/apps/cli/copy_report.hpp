@@ -2,20 +2,33 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
+#include <map>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "apps/copy/copy.hpp"
 
 namespace flexi::apps::cli {
 
-/// What `copy` prints on standard error. A terminal has one progress line that changes; a log gets one every 30 s.
+std::string counted(std::integral auto count, const std::string& noun) { return std::to_string(count) + " " + noun + (count == 1 ? "" : "s"); }
+/// As printable(), but keeps line breaks, so that SQL can be pasted.
+std::string printable_lines(std::string_view text);
+
+// These return an ExitCode.
+int report_copy_error(const core::Error& error);
+int run_reported_copy(Settings settings, CopyRequest request, bool as_json);
+
+/// What `copy` and `mirror` print on standard error. A terminal has one progress line that changes; a log gets one every 30 s.
 /// Lifetime/threads: any thread
 class CopyReport {
  public:
   explicit CopyReport(const CopyRequest& request) : request_(request) {}
 
   void notice(std::string_view text);
+  /// Prints each reason once, until the copy has recovered.
+  void failure(const core::Error& error);
   void progress(const Copied& copied);
   /// Prints what went wrong, what to do about it, and the summary. @return an ExitCode
   int finish(const Copied& copied, bool as_json);
@@ -25,12 +38,17 @@ class CopyReport {
   double seconds() const { return std::chrono::duration<double>(Clock::now() - began_).count(); }
   std::string bar(const Copied& copied) const;
   void advise(const Copied& copied);
+  void announce_tables(const Copied& copied);
 
   const CopyRequest& request_;
   std::mutex mutex_;
   Clock::time_point began_ = Clock::now(), sampled_at_ = began_, logged_at_ = began_;
   std::int64_t sampled_count_ = 0;
   double rate_ = 0;
+  std::set<std::string> failures_;
+  std::int64_t written_ = 0;
+  bool was_failing_ = false;
+  std::map<std::string, std::uint64_t> announced_rows_;  ///< by table
 };
 
 }  // namespace flexi::apps::cli

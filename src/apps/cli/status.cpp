@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <iostream>
 
 #include "apps/cli/exchange.hpp"
@@ -41,6 +42,36 @@ void print_refusals(const json::object& system) {
                 << printable(text(row, "last_refusal")) << "\n";
 }
 
+/// Whether the action belongs to one of our own services, and none of its replicas answers.
+bool is_service_unreachable(const json::object& system, const std::string& action) {
+  const auto service = action == "log" ? "logger" : action == "auth" ? "authentication" : action == "mail" ? "mail" : "";
+  bool has_replica = false;
+  for (auto& entry : list(system, "services")) {
+    if (text(entry.as_object(), "service") != service) continue;
+    if (!entry.as_object().contains("error")) return false;
+    has_replica = true;
+  }
+  return has_replica;
+}
+
+/// The server's "healthy" means only that the transport is not ejected.
+std::string transport_state(const json::object& system, const std::string& action, const json::object& way) {
+  if (text(way, "state") != "healthy") return text(way, "state");
+  if (way.contains("failing")) return "failing";
+  if (text(way, "via") != "amqp" && is_service_unreachable(system, action)) return "unreachable";
+  return text(way, "calls") == "0" ? "unused" : "healthy";
+}
+
+void print_trouble(const json::object& system) {
+  for (const auto* part : {"sources", "destinations"}) {
+    const auto& rows = list(system, part);
+    const auto failing = std::ranges::count_if(rows, [](auto& row) { return text(row.as_object(), "state") == "failing"; });
+    if (failing > 0) std::cout << "trouble  " << failing << " of " << rows.size() << " " << part << " failing\n";
+  }
+  for (auto& entry : list(system, "outages"))
+    std::cout << "trouble  " << text(entry.as_object(), "action") << "  " << printable(text(entry.as_object(), "because")) << "\n";
+}
+
 /// One figure a line; --json has them all.
 void print_status(const json::object& system) {
   std::cout << "FlexiConnect " << text(system, "version") << "  " << text(system, "role") << "  pid " << text(system, "pid") << "  up "
@@ -53,6 +84,7 @@ void print_status(const json::object& system) {
         if (why.is_string() && why.as_string() != "ok") std::cout << "; " << part << ": " << printable(why.as_string());
     std::cout << "\n";
   }
+  print_trouble(system);
   for (auto& entry : list(system, "listening")) std::cout << "listening  " << text(entry.as_object(), "endpoint") << "\n";
   auto rates = [](const json::object& row) {
     const auto p50 = text(row, "p50_ms"), p99 = text(row, "p99_ms");
@@ -66,8 +98,8 @@ void print_status(const json::object& system) {
     std::cout << "\n";
     for (auto& row : list(action, "ways")) {
       auto& way = row.as_object();
-      std::cout << "  " << text(way, "via") << "  " << text(way, "state") << (text(way, "forbidden") == "true" ? " (forbidden)" : "") << "  calls "
-                << text(way, "calls") << "  errors " << text(way, "errors");
+      std::cout << "  " << text(way, "via") << "  " << transport_state(system, text(action, "action"), way)
+                << (text(way, "forbidden") == "true" ? " (forbidden)" : "") << "  calls " << text(way, "calls") << "  errors " << text(way, "errors");
       rates(way);
       std::cout << "\n";
     }

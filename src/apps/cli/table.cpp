@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/cli/table.hpp"
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -40,11 +39,6 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows, std:
     table += (width == 0 ? line : first_characters(line, width)) + "\n";
   }
   return table;
-}
-
-std::size_t terminal_width() {
-  winsize window{};
-  return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 ? window.ws_col : 0;
 }
 
 bool ask_yes_or_no(const std::string& question, bool otherwise) {

@@ -10,9 +10,6 @@ namespace flexi::apps::cli {
 /// Aligns the cells in columns, with control characters made harmless. @param width lines are cut to it; 0: they are not
 std::string format_table(const std::vector<std::vector<std::string>>& rows, std::size_t width = 0);
 
-/// Of standard output. 0: it is not a terminal.
-std::size_t terminal_width();
-
 /// Asks on a terminal. Without one, the answer is `otherwise`.
 bool ask_yes_or_no(const std::string& question, bool otherwise);
 

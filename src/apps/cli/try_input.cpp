@@ -47,9 +47,11 @@ class SampleCollector {
     return core::ok();
   }
 
-  core::Result<void> read(const std::string& url) {
+  core::Result<void> read(const std::string& url) { return read({.url = url}, false); }
+
+  core::Result<void> read(const runtime::NamedAddress& source, bool public_only) {
     const auto warn = [](const std::string& warning) { std::cerr << "warning: " << printable(warning) << "\n"; };
-    return read_source(url, {.visit = std::bind_front(&SampleCollector::add, this), .limit = input_.limit, .warn = warn});
+    return read_source(source, {.visit = std::bind_front(&SampleCollector::add, this), .limit = input_.limit, .warn = warn, .public_only = public_only});
   }
 
   /// Text that came through a pipe is read as a file, so that it takes the same path.
@@ -112,7 +114,7 @@ core::Result<core::Batch> TryInput::read(const services::broker::CustomActionOpt
   SampleCollector collector(*this, host);
   if (is_live && action.from.empty()) return core::invalid_argument("--live needs an action with a source: name a file, or a retained message with --id");
   for (const auto& source : is_live ? action.from : std::vector<runtime::NamedAddress>()) {
-    FLEXI_TRY(collector.read(source.url));
+    FLEXI_TRY(collector.read(source, action.public_only));
   }
   FLEXI_TRY(is_live ? core::ok() : read_sample(*this, action, collector));
   if (collector.batch.empty()) return core::not_found((is_live ? "the source" : file) + " has no message");

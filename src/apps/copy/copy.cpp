@@ -6,6 +6,7 @@
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/copy_run.hpp"
+#include "apps/copy/other_copies.hpp"
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
@@ -22,7 +23,8 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
   const auto kept = "; state is kept in " + state.folder();
   if (request.peek) observer.notice("peeking: no position is changed");
   else if (state.is_temporary()) return;
-  else if (request.restart && std::ranges::any_of(addresses.action.to, [](auto& entry) { return !file_path_of(sample_address(entry.url)); }))
+  else if (request.restart && !request.is_mirror &&
+           std::ranges::any_of(addresses.action.to, [](auto& entry) { return !file_path_of(sample_address(entry.url)); }))
     observer.notice("starting from the beginning; destinations that recognise a message's id still skip it" + kept);
   else if (state.is_fresh() && addresses.has_reader_group && !request.restart)
     observer.notice("starting; if the server already has this copy's consumer group, at that group's position" + kept);
@@ -31,7 +33,7 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
 }
 
 void announce_nothing_new(const Copied& copied, const CopyAddresses& addresses, const CopyObserver& observer) {
-  if (copied.waiting > 0 || copied.failed > 0) return observer.notice("the source has nothing new");
+  if (copied.waiting > 0 || copied.failed > 0 || addresses.is_mirror) return observer.notice("the source has nothing new");
   std::string notice = "already copied: the source has nothing new";
   for (const auto& entry : addresses.action.to)
     if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " does not exist";
@@ -63,13 +65,20 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   FLEXI_TRY(settings.actions, actions_of_copy(std::move(settings.actions), addresses));
   if (!request.rejects.empty() && !std::ofstream(request.rejects, std::ios::app))
     return core::invalid_argument("--rejects " + request.rejects + " can't be written");
+  FLEXI_TRY(request.take_over.empty() ? core::ok() : take_over_copy(settings.data_dir, request.take_over, addresses, observer));
   FLEXI_TRY(const auto state, CopyState::open(settings.data_dir, addresses, request));
+  const auto waiting_elsewhere = state->is_temporary() ? 0 : announce_other_copies(settings.data_dir, *state, addresses, observer);
   settings.data_dir = state->folder();
   for (const auto& warning : endpoint_warnings(settings.actions)) observer.notice("warning: this copy " + warning.message);
+  FLEXI_TRY(const auto files, SingleFiles::open(addresses, state->folder(), observer));
   announce_start(*state, addresses, request, observer);
 
-  FLEXI_TRY(auto outcome, run_copy(settings, request, addresses, *state, observer));
+  FLEXI_TRY(auto outcome, run_copy(settings, request, addresses, *state, files, observer));
+  if (!outcome.has_started && state->is_fresh() && state->record().restart.empty()) state->discard();
+  if (outcome.mistake) return *outcome.mistake;
   auto& copied = outcome.copied;
+  copied.waiting_elsewhere = waiting_elsewhere;
+  FLEXI_TRY(outcome.has_started ? files.finish(copied, observer) : core::ok());
   if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() && addresses.can_restart)
     announce_nothing_new(copied, addresses, observer);
   else if (copied.end == Copied::End::complete && copied.written == 0) announce_missing_outputs(addresses, observer);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apps/config/settings.hpp"
+#include "core/source.hpp"
 
 namespace flexi::apps {
 
@@ -16,6 +17,10 @@ struct CopyRequest {
   std::uint64_t limit = 0;  ///< 0: none
   bool drain = false, peek = false, restart = false, retry_failed = false, discard_failed = false;
   std::vector<std::string> steps{};
+  bool is_mirror = false;  ///< `flexiconnect mirror`
+  std::vector<std::string> snapshot{};  ///< tables to read again
+  bool no_wait = false, on_terminal = false;
+  std::string take_over{};  ///< the id of another copy
 };
 
 /// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.
@@ -34,11 +39,14 @@ struct Copied {
   std::string failure{};    ///< of the source, or else of a destination
   std::vector<std::string> reasons{};  ///< of some failed messages
   std::string folder{};                ///< of its state; empty: none is kept
+  std::vector<core::TableProgress> tables{};
+  std::int64_t waiting_elsewhere = 0;  ///< messages of this source in other copies
 };
 
 struct CopyObserver {
   std::function<void(const Copied&)> progress;   ///< several times a second
   std::function<void(std::string_view)> notice;  ///< on any thread
+  std::function<void(const core::Error&)> failure{};  ///< of the source or a destination, on any thread; null: the log receives them
 };
 
 /// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where it stopped.

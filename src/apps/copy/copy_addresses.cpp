@@ -9,6 +9,7 @@
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/file_names.hpp"
+#include "connectors/file/folder_store.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/open_file.hpp"
 #include "runtime/config/masked_template.hpp"
@@ -52,6 +53,12 @@ std::size_t find_option(std::string_view text) {
   return text.npos;
 }
 
+const Connector* connector_claiming(const std::string& path) {
+  for (const auto* connector : all_connectors())
+    if (connector->claims_path && connector->claims_path(path)) return connector;
+  return nullptr;
+}
+
 /// "orders.csv?delimiter=;" → "file:orders.csv?format=auto&delimiter=;"
 std::string plain_address_of(const std::string& text) {
   if (!is_plain_path(text)) return text;
@@ -60,16 +67,19 @@ std::string plain_address_of(const std::string& text) {
   while (path.starts_with("//")) path.erase(0, 1);
   auto options = question == text.npos ? "" : text.substr(question);
   for (auto at = find_option(options); at != options.npos; at = find_option(options)) options[at] = '&';  // messages say "add ?null=n/a"
-  const auto query = options.find("&format=") == options.npos ? "format=auto" + options : options.substr(1);
-  std::string address = "file:";
+  const bool has_format = options.find("&format=") != options.npos;
+  const auto* database = has_format ? nullptr : connector_claiming(path);
+  if (!has_format && !database) options.insert(0, "&format=auto");
+  auto address = std::string(database ? database->schemes.front() : "file") + ":";
   for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
-  return address + "?" + query;
+  return options.empty() ? address : address + "?" + options.substr(1);
 }
 
 /// In `copy *.csv out.jsonl`, the shell turns all inputs but the first into destinations.
 Result<void> refuse_expanded_pattern(const CopyRequest& request) {
   for (std::size_t i = 0; is_plain_path(request.from) && i + 1 < request.to.size(); ++i) {
     const auto& path = request.to[i];
+    if (connector_claiming(path)) continue;
     const auto status = connectors::file::status_of(path);
     if (is_plain_path(path) && status && status->is_regular && status->size > 0 && !path_exists(connectors::file::journal_path(path)))
       return core::invalid_argument(
@@ -80,6 +90,7 @@ Result<void> refuse_expanded_pattern(const CopyRequest& request) {
 }
 
 Result<void> check_files(const CopyRequest& request, const CopyAddresses& addresses) {
+  if (connector_claiming(request.rejects)) return core::invalid_argument("--rejects names a database, which it would overwrite");
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
     FLEXI_TRY(const auto templated, AddressTemplate::of(entry.url));
@@ -95,12 +106,24 @@ Result<void> check_files(const CopyRequest& request, const CopyAddresses& addres
   return core::ok();
 }
 
+/// Only a lock is worth waiting for.
+Result<void> check_database_files(const CopyAddresses& addresses) {
+  for (const auto& entry : addresses.action.to) {
+    FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
+    if (const auto* connector = connector_of(endpoint); !connector || !connector->claims_path) continue;
+    FLEXI_TRY(const auto destination, check_destination(entry.url));
+    if (const auto probed = destination->probe(); !probed && probed.error().kind != core::ErrorKind::unavailable) return probed.error();
+  }
+  return core::ok();
+}
+
 /// A misspelt key would otherwise be waited for, like a missing table or privilege.
 Result<void> check_upsert_keys(const CopyAddresses& addresses) {
   for (const auto& entry : addresses.action.to) {
     FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
-    if (!endpoint.scheme.starts_with("postgres") || !option_of(endpoint, "upsert")) continue;
+    if (!option_of(endpoint, "upsert")) continue;
     FLEXI_TRY(const auto destination, check_destination(entry.url));
+    if (!destination) continue;
     if (const auto probed = destination->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument) return probed.error();
   }
   return core::ok();
@@ -127,7 +150,7 @@ std::string address_of_argument(const std::string& text) {
 
 Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   FLEXI_TRY(refuse_expanded_pattern(request));
-  CopyAddresses addresses;
+  CopyAddresses addresses{.is_mirror = request.is_mirror};
   auto& action = addresses.action;
   action.from.push_back({.url = address_of_argument(request.from)});
   FLEXI_TRY(const auto source, Endpoint::parse(addresses.from()));
@@ -147,7 +170,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
   addresses.writes_stdout = std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
   addresses.has_reader_group = connector.position == Connector::Position::reader_group;
-  addresses.is_finite = source.scheme == "file" || (option_of(source, "follow") && !addresses.follows);
+  addresses.is_finite = source.scheme == "file" || (option_of(source, "follow") && !addresses.follows) || (connector.is_finite && connector.is_finite(source));
   addresses.can_restart = !is_pipe && (connector.position == Connector::Position::checkpoint || (addresses.has_reader_group && !option_of(source, "group")));
   if (request.peek && (!connector.can_peek || (is_pipe && !addresses.reads_stdin)))
     return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a few messages, use --limit without --peek");
@@ -156,14 +179,25 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
                                                    : "cannot be read again, so --restart does not apply");
   FLEXI_TRY(request.restart && addresses.has_reader_group ? check_history(addresses) : core::ok());
   FLEXI_TRY(check_files(request, addresses));
+  FLEXI_TRY(check_database_files(addresses));
   FLEXI_TRY(check_upsert_keys(addresses));
   return addresses;
+}
+
+services::broker::CustomActionOptions CopyAddresses::identifying_action() const {
+  auto identifying = action;
+  if (is_mirror) {
+    const auto address = canonical_address(from());
+    identifying.from.front().url = address.substr(0, address.find('?'));
+  }
+  return identifying;
 }
 
 std::vector<std::string> CopyAddresses::journalled_outputs() const {
   std::vector<std::string> paths;
   for (const auto& entry : action.to) {
     const auto path = file_path_of(entry.url);
+    if (path && !connectors::file::part_suffix(Endpoint::parse(entry.url).value()).empty()) continue;  // a folder
     if (path && runtime::parse_switch(option_of(Endpoint::parse(entry.url).value(), "once").value_or("yes")).value_or(true)) paths.push_back(*path);
   }
   return paths;

@@ -21,11 +21,14 @@ struct CopyAddresses {
   bool has_reader_group = false;  ///< the server keeps the source's position
   bool is_finite = false;         ///< the source is a file, or ends by itself
   bool writes_stdout = false;
+  bool is_mirror = false;
 
   /// Turns plain paths into addresses, and refuses what cannot work.
   static core::Result<CopyAddresses> of(const CopyRequest& request);
   const std::string& from() const { return action.from.front().url; }
   bool writes_only_stdout() const { return writes_stdout && action.to.size() == 1; }
+  /// What its folder is found by. A mirror stays the same when it selects other tables.
+  services::broker::CustomActionOptions identifying_action() const;
   /// The destinations that are files and keep a journal.
   std::vector<std::string> journalled_outputs() const;
 };

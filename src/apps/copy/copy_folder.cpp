@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/copy/copy_folder.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cinttypes>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 
 #include "apps/flows/endpoints.hpp"
 #include "apps/server/data_directory.hpp"
+#include "connectors/file/open_file.hpp"
 #include "pipeline/ids.hpp"
 #include "runtime/new_file.hpp"
 #include "runtime/text/murmur.hpp"
@@ -85,11 +89,25 @@ Result<std::string> claim_copy_folder(const std::string& data_dir, const service
   FLEXI_TRY(DataDirectory::open_shared(data_dir, true));
   const auto identity = CopyIdentity::of(data_dir, copy);
   const auto plain = data_dir + "/copies/" + plain_folder_name(copy);
-  for (const auto& folder : {plain, plain + "-" + identity.absolute.substr(0, 16)}) {
+  // Folders that other copies have taken over keep this copy's names.
+  constexpr int kMaxNames = 100;
+  for (int number = 0; number < kMaxNames; ++number) {
+    const auto folder = plain + (number > 0 ? "-" + identity.absolute.substr(0, 16) : "") + (number > 1 ? "-" + std::to_string(number) : "");
     FLEXI_TRY(const bool claimed, identity.claim(folder));
     if (claimed) return folder;
   }
   return core::conflict(plain + " belongs to another copy: use another --data-dir");
+}
+
+Result<void> reassign_copy_folder(const std::string& data_dir, const std::string& folder, const services::broker::CustomActionOptions& copy) {
+  const auto identity = CopyIdentity::of(data_dir, copy);
+  const auto path = folder + "/identity", partial = path + ".new", text = identity.absolute + "\n" + identity.relative + "\n";
+  const connectors::file::OpenFile directory(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+  const connectors::file::OpenFile file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (file && connectors::file::write_all(file, text) == text.size() && ::fdatasync(file.fd()) == 0 && ::rename(partial.c_str(), path.c_str()) == 0 &&
+      ::fsync(directory.fd()) == 0)
+    return core::ok();
+  return core::unavailable(path + " cannot be written: " + std::strerror(errno));
 }
 
 }  // namespace flexi::apps

@@ -17,5 +17,7 @@ inline constexpr const char* kCopyAction = "copy";
 std::optional<std::string> find_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy, const CopyRecord& record);
 /// Claims a folder for a copy that has none. A folder from before `identity` goes to the first copy that has its name.
 core::Result<std::string> claim_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy);
+/// Makes the copy the owner of another's folder, atomically and durably. The folder keeps its name.
+core::Result<void> reassign_copy_folder(const std::string& data_dir, const std::string& folder, const services::broker::CustomActionOptions& copy);
 
 }  // namespace flexi::apps

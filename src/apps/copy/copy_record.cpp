@@ -8,10 +8,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
+#include "connectors/file/whole_file.hpp"
 #include "pipeline/ids.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
@@ -30,6 +32,7 @@ constexpr std::pair<const char*, std::string CopyRecord::*> kRecordFields[] = {
     {"source_file", &CopyRecord::source_file},
     {"destinations_digest", &CopyRecord::destinations_digest},
     {"restart", &CopyRecord::restart},
+    {"instance", &CopyRecord::instance},
     {"folder", &CopyRecord::folder},
     {"output_file", &CopyRecord::output_file}};
 
@@ -64,13 +67,17 @@ std::string shown_address(const std::string& url) {
   const auto path = file_path_of(url);
   if (path) return files::absolute_path(*path);
   const auto endpoint = drivers::Endpoint::parse(url).value();
-  return connector_of(endpoint) || endpoint.hosts.empty() ? endpoint.name : endpoint.scheme + "://" + endpoint.hosts.front() + "/…";  // a path may hold a token
+  const bool is_service = !connector_of(endpoint) || endpoint.scheme.starts_with("http");
+  return !is_service || endpoint.hosts.empty() ? endpoint.name : endpoint.scheme + "://" + endpoint.hosts.front() + "/…";  // a path may hold a token
 }
 
 }  // namespace
 
 CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
   CopyRecord record{.source = shown_address(addresses.from())};
+  const auto source = drivers::Endpoint::parse(addresses.from()).value();
+  if (const auto reads_changes = connector_of(source)->reads_changes; reads_changes && reads_changes(source))
+    record.instance = std::to_string(std::random_device()());
   if (const auto& path = addresses.source_path) record.source_path = files::real_path(*path), record.source_file = files::identity_of(*path);
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
@@ -98,8 +105,9 @@ core::Result<void> CopyRecord::save(const std::string& to_folder) const {
   own.folder = own.output_file = own.checkpoint = "";
   const auto path = to_folder + "/copy.json", partial = path + ".new", line = encode_record(own);
   const files::OpenFile file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  // Only the mark of a restart affects what is delivered.
-  if (file && files::write_all(file, line) == line.size() && (restart.empty() || ::fdatasync(file.fd()) == 0) && ::rename(partial.c_str(), path.c_str()) == 0)
+  // Only these two affect what is delivered.
+  if (file && files::write_all(file, line) == line.size() && ((restart.empty() && instance.empty()) || ::fdatasync(file.fd()) == 0) &&
+      ::rename(partial.c_str(), path.c_str()) == 0)
     return core::ok();
   return core::unavailable(path + " cannot be written: is the disk full?");
 }
@@ -112,7 +120,7 @@ std::optional<CopyRecord> CopyRecord::find_beside(const std::string& output) con
   paths.push_back(output);
   const auto holds_records = [&found](const std::string& path) {
     const auto status = files::status_of(path);
-    return status && status->size > 0 && (found->output_file.empty() || found->output_file == status->identity);
+    return status && status->size > 0 && (found->output_file.empty() || found->output_file == files::lasting_identity_of(path));
   };
   return std::ranges::any_of(paths, holds_records) ? std::optional(std::move(*found)) : std::nullopt;
 }
@@ -124,7 +132,7 @@ void CopyRecord::save_beside(const std::string& output) const {
   auto records = read_records(path);
   std::erase_if(records, [this](auto& earlier) { return is_same_copy(earlier); });
   records.push_back(*this);
-  records.back().output_file = files::identity_of(output);
+  records.back().output_file = files::lasting_identity_of(output);
   std::string text;
   for (const auto& record : std::span(records).last(std::min(records.size(), kMaxRecordsBeside))) text += encode_record(record);
   if (files::write_all(file, text) == text.size()) std::ignore = ::ftruncate(file.fd(), std::ssize(text));

@@ -18,6 +18,7 @@ struct CopyRecord {
   std::string source_path{}, source_file{};  ///< the real path and identity of a file source
   std::string destinations_digest{};       ///< of their addresses, with real paths
   std::string restart{};                   ///< differs after each --restart; empty: there was none
+  std::string instance{};  ///< of a copy of changes: tells it from the same command in another data folder
   // Only beside an output:
   std::string folder{}, output_file{};
   std::string checkpoint{};  ///< the output holds everything before it

@@ -4,21 +4,27 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <filesystem>
+#include <set>
+#include <thread>
 #include <utility>
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/earlier_rows.hpp"
 #include "apps/copy/failed_messages.hpp"
+#include "apps/copy/first_run_check.hpp"
 #include "apps/flows/called_services.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
+#include "runtime/text/murmur.hpp"
 #include "stores/journal/sqlite_journal.hpp"
+#include "tables/mirror_reader.hpp"
 
 namespace flexi::apps {
 
@@ -29,6 +35,7 @@ namespace {
 
 /// After Ctrl-C, messages that have been read get this long to arrive.
 constexpr std::chrono::seconds kDeliveryGrace{2};
+constexpr std::chrono::seconds kProbeInterval{1};
 constexpr std::string_view kQuotaOfFailures = "the failed messages have reached queue.max_messages or queue.max_bytes";
 
 bool is_stdout_closed() {
@@ -36,77 +43,48 @@ bool is_stdout_closed() {
   return ::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0;
 }
 
+Result<std::string> reader_of_copy(const CopyAddresses& addresses, const CopyState& state) {
+  // With the whole path, mirrors of different tables in different data folders have different slots.
+  if (addresses.is_mirror) return std::string(tables::kMirrorReaderPrefix) + std::to_string(runtime::murmur64(state.record().folder));
+  FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses.from()));
+  // A source with a checkpoint keeps its name, or each restart would leave a replication slot behind.
+  const auto restart = connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
+  return "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart);
+}
+
 class CopyRun {
  public:
-  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const CopyObserver& observer)
-      : flows_(flows), request_(request), addresses_(addresses), observer_(observer) {}
+  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const SingleFiles& files, const CopyObserver& observer)
+      : flows_(flows), request_(request), addresses_(addresses), files_(files), observer_(observer) {}
 
-  Result<void> start(const Settings& settings, const CopyRecord& record) {
+  /// @return the outcome, if the copy ends before it has read anything
+  Result<std::optional<CopyOutcome>> run(const Settings& settings, const CopyRecord& record, Process& process, boost::asio::signal_set& signals) {
     limits_ = flow_limits(settings.queue);
+    earlier_ = totals(flows_.pipeline().status());
     FLEXI_TRY(check_earlier_steps());
     FLEXI_TRY(auto specs, flows_.specs_of(settings.actions));
-    adapt_source(specs.front().sources.front(), record);
-    for (int number = 1; auto& destination : specs.front().destinations) {
-      if (destination.steps) continue;
-      destination.identity.name = std::to_string(number++);
-      // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
-      if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
-      if (destination.ordered) destinations_.push_back(destination.ordered);
+    auto& source = specs.front().sources.front();
+    adapt_source(source, record);
+    signals.async_wait([interrupted = interrupted_](boost::system::error_code, int) { *interrupted = true; });
+    if ((earlier_.delivered == 0 && record.checkpoint.empty()) || !request_.take_over.empty()) {
+      FLEXI_TRY(auto opened, source.open(source.reader(kCopyAction)));
+      FirstRunCheck check(request_, addresses_, std::move(opened));
+      const auto ready = await_destinations(check, process.log);
+      if (!ready) return CopyOutcome{.copied = {}, .has_started = false, .mistake = ready.error()};
+      if (!ready.value())
+        return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::interrupted, .has_unread = true}, .has_started = false};
     }
-    earlier_ = totals(flows_.pipeline().status());
-    if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
-    if (earlier_.pending + earlier_.dead > 0 && addresses_.is_finite) {
-      FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses_.from()));
-      apply_current_cell_options(specs.front(), source);
-    }
-    FLEXI_TRY(flows_.pipeline().configure(std::move(specs)));
-    if (request_.retry_failed) {
-      FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::replay));
-    }
-    flows_.pipeline().start_sources();
-    return core::ok();
-  }
-
-  core::awaitable<void> watch(boost::asio::signal_set& signals) {
-    using Steady = std::chrono::steady_clock;
-    const auto interrupted = std::make_shared<bool>(false);
-    signals.async_wait([interrupted](boost::system::error_code, int) { *interrupted = true; });
-    boost::asio::steady_timer timer(signals.get_executor());
-    std::optional<Steady::time_point> give_up_at;
-    for (auto began = Steady::now(), reported = began;;) {
-      const auto status = flows_.pipeline().status();
-      const auto now = Steady::now();
-      if (*interrupted && !give_up_at) give_up_at = now + kDeliveryGrace;
-      if (!request_.steps.empty() && blocks_steps(status)) {
-        source_failure_ = kQuotaOfFailures;
-        end_ = Copied::End::source_failed;
-        break;
-      }
-      if (end_ == Copied::End::running) {
-        end_ = find_end(status, *interrupted);
-        if (end_ != Copied::End::running) {
-          co_await flows_.stop_sources();
-          continue;
-        }
-      } else if (totals(status).pending == 0 || (give_up_at && (now > *give_up_at || !destination_failure(status).empty()))) {
-        break;
-      }
-      if (addresses_.writes_stdout && is_stdout_closed() && (totals(status).pending > 0 || now - began > 100ms)) {
-        end_ = Copied::End::broken_pipe;
-        break;
-      }
-      if (now - reported >= 250ms) reported = now, observer_.progress(progress_of(status));
-      timer.expires_after(std::clamp<Steady::duration>((now - began) / 100, 2ms, 100ms));
-      co_await timer.async_wait(boost::asio::use_awaitable);
-    }
-    signals.cancel();
+    FLEXI_TRY(start(std::move(specs), record));
+    process.shards.run(watch(signals.get_executor()));
+    return std::nullopt;
   }
 
   /// After the flows have stopped.
   Result<Copied> finish() {
-    auto copied = progress_of(flows_.pipeline().status());
+    const auto status = flows_.pipeline().status();
+    auto copied = progress_of(status);
     destinations_.clear();
-    copied.has_unread = end_ == Copied::End::interrupted && (request_.drain || (addresses_.source_path && !addresses_.follows));
+    copied.has_unread = end_ == Copied::End::interrupted && (request_.drain || is_partly_read(status) || (addresses_.source_path && !addresses_.follows));
     if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
     copied.failed_earlier = request_.retry_failed ? 0 : earlier_.dead;
     copied.can_reread = addresses_.source_path.has_value();
@@ -123,6 +101,85 @@ class CopyRun {
   }
 
  private:
+  /// @return false: it was interrupted
+  Result<bool> await_destinations(FirstRunCheck& check, runtime::LogSink& log) const {
+    FLEXI_TRY(earlier_.pending + earlier_.dead == 0 ? check.check_source() : core::ok());  // earlier messages need no source
+    for (std::set<std::string> reported;;) {
+      FLEXI_TRY(const auto failures, check.check_destinations());
+      if (failures.empty()) return true;
+      if (reported.empty()) observer_.notice("nothing is taken from the source until each destination answers");
+      std::set<std::string> current;
+      for (const auto& error : failures) {
+        current.insert(error.message);
+        if (observer_.failure) observer_.failure(error);
+        else if (!reported.contains(error.message)) log.warning("a destination is down", {{"because", error.message}, {"detail", error.detail}});
+      }
+      reported = std::move(current);
+      for (auto waited = 0ms; waited < kProbeInterval && !*interrupted_; waited += 50ms) std::this_thread::sleep_for(50ms);
+      if (*interrupted_) return false;
+    }
+  }
+
+  Result<void> start(std::vector<pipeline::FlowSpec> specs, const CopyRecord& record) {
+    files_.replace_destinations(specs.front());
+    for (int number = 1; auto& destination : specs.front().destinations) {
+      if (destination.steps) continue;
+      destination.identity.name = std::to_string(number++);
+      if (destination.ordered && destination.ordered->takes_control_events()) destination.owner = "copy " + record.instance;
+      // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
+      if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
+      destination.on_failure = observer_.failure;
+      if (destination.ordered) destinations_.push_back(destination.ordered);
+    }
+    if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
+    if (earlier_.pending + earlier_.dead > 0 && addresses_.is_finite) {
+      FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses_.from()));
+      apply_current_cell_options(specs.front(), source);
+    }
+    const auto label = specs.front().sources.front().identity.label;
+    FLEXI_TRY(flows_.pipeline().configure(std::move(specs)));
+    FLEXI_TRY(request_.snapshot.empty() ? core::ok() : flows_.pipeline().reset_tables(label, request_.snapshot));
+    if (request_.retry_failed) {
+      FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::replay));
+    }
+    flows_.pipeline().start_sources();
+    return core::ok();
+  }
+
+  core::awaitable<void> watch(boost::asio::any_io_executor executor) {
+    using Steady = std::chrono::steady_clock;
+    boost::asio::steady_timer timer(executor);
+    std::optional<Steady::time_point> give_up_at;
+    for (auto began = Steady::now(), reported = began;;) {
+      const auto status = flows_.pipeline().status();
+      const auto now = Steady::now();
+      control_events_ = 0;
+      for (const auto& destination : status.destinations) control_events_ += static_cast<std::int64_t>(destination.control_events);
+      if (*interrupted_ && !give_up_at) give_up_at = now + kDeliveryGrace;
+      if (!request_.steps.empty() && blocks_steps(status)) {
+        source_failure_ = kQuotaOfFailures;
+        end_ = Copied::End::source_failed;
+        break;
+      }
+      if (end_ == Copied::End::running) {
+        end_ = find_end(status, *interrupted_);
+        if (end_ != Copied::End::running) {
+          co_await flows_.stop_sources();
+          continue;
+        }
+      } else if (totals(status).pending == 0 || (give_up_at && (now > *give_up_at || !destination_failure(status).empty()))) {
+        break;
+      }
+      if (addresses_.writes_stdout && is_stdout_closed() && (totals(status).pending > 0 || now - began > 100ms)) {
+        end_ = Copied::End::broken_pipe;
+        break;
+      }
+      if (now - reported >= 250ms) reported = now, observer_.progress(progress_of(status));
+      timer.expires_after(std::clamp<Steady::duration>((now - began) / 100, 2ms, 100ms));
+      co_await timer.async_wait(boost::asio::use_awaitable);
+    }
+  }
+
   /// The folder has already decided that these are the same endpoints, however they are spelt now.
   void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record) const {
     source.identity.name = "source";
@@ -130,11 +187,18 @@ class CopyRun {
     source.drain = request_.drain || request_.peek;
     source.limit = request_.limit;
     source.notice = observer_.notice;
+    source.on_failure = observer_.failure;
     if (!request_.peek) return;
     source.open = [url = addresses_.from()](const std::string&) -> Result<std::unique_ptr<core::Source>> {
       FLEXI_TRY(auto opened, open_source(url, "flexiconnect-peek", true));
       return std::move(opened.source);
     };
+  }
+
+  /// Only its server may know that a source is finite.
+  bool is_partly_read(const pipeline::Status& status) const {
+    const auto& source = status.sources.at(0);
+    return !addresses_.follows && !addresses_.reads_stdin && source.done < source.total;
   }
 
   static core::CursorCounts totals(const pipeline::Status& status) {
@@ -172,7 +236,7 @@ class CopyRun {
   Copied::End find_end(const pipeline::Status& status, bool interrupted) {
     const auto& source = status.sources.at(0);
     if (source.state == pipeline::SourceStatus::State::ended) return Copied::End::complete;
-    const bool must_end = request_.drain || request_.peek || addresses_.is_finite;
+    const bool must_end = request_.drain || request_.peek || addresses_.is_finite || is_partly_read(status) || (request_.is_mirror && source.committed == 0);
     if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end) source_failure_ = source.reason;
     const bool is_stuck = status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
     if (is_stuck) source_failure_ = kQuotaOfFailures;
@@ -182,14 +246,15 @@ class CopyRun {
   Copied progress_of(const pipeline::Status& status) const {
     const auto& source = status.sources.at(0);
     const auto counts = totals(status);
-    Copied copied{.read = source.committed,
+    Copied copied{.read = source.committed - source.control_events,
                   .duplicates = source.duplicates,
-                  .written = counts.delivered - earlier_.delivered,
+                  .written = std::max<std::int64_t>(counts.delivered - earlier_.delivered - control_events_, 0),
                   .filtered = counts.filtered - earlier_.filtered,
                   .end = end_,
                   .failure = !source_failure_.empty() ? source_failure_
                              : !source.reason.empty() ? source.reason
-                                                      : destination_failure(status)};
+                                                      : destination_failure(status),
+                  .tables = source.tables};
     for (const auto& destination : status.destinations) copied.waiting += destination.counts.pending, copied.failed += destination.counts.dead;
     for (const auto& destination : destinations_) copied.escaped_cells += destination->escaped_cells(), copied.skipped += destination->skipped_records();
     if (request_.limit > 0) copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
@@ -202,9 +267,12 @@ class CopyRun {
   Flows& flows_;
   const CopyRequest& request_;
   const CopyAddresses& addresses_;
+  const SingleFiles& files_;
   const CopyObserver& observer_;
   std::vector<std::shared_ptr<core::Destination>> destinations_;
+  const std::shared_ptr<std::atomic<bool>> interrupted_ = std::make_shared<std::atomic<bool>>(false);  ///< the signal handler outlives this object
   core::CursorCounts earlier_;
+  std::int64_t control_events_ = 0;  ///< delivered in this run; a stopped sender no longer reports them
   pipeline::Limits limits_;
   Copied::End end_ = Copied::End::running;
   std::string source_failure_;
@@ -213,11 +281,9 @@ class CopyRun {
 }  // namespace
 
 Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
-                             const CopyObserver& observer) {
+                             const SingleFiles& files, const CopyObserver& observer) {
   const auto file = state.database_file();
-  FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses.from()));
-  // A source with a checkpoint keeps its name, or each restart would leave a replication slot behind.
-  const auto restart = connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
+  FLEXI_TRY(auto reader, reader_of_copy(addresses, state));
   Process process(settings, 1);
   boost::asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM);
   FLEXI_TRY(const auto database, drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
@@ -226,18 +292,18 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   AllTransports transports(settings, process, {});
   CalledServices services(settings, process);
   FLEXI_TRY(services.open(transports));
-  FlowSpecs::Ports ports{.reader = "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart),
+  FlowSpecs::Ports ports{.reader = std::move(reader),
                          .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
                          .service_of = [&services](const std::string& action) { return services.find(action); },
                          .warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 
-  CopyRun run(*flows, request, addresses, observer);
-  const auto started = run.start(settings, state.record());
-  if (started) process.shards.run(run.watch(signals));
+  CopyRun run(*flows, request, addresses, files, observer);
+  auto ran = run.run(settings, state.record(), process, signals);
   process.shards.run(flows->stop({.grace = settings.stop_grace}));
-  FLEXI_TRY(started);
+  FLEXI_TRY(auto early_end, std::move(ran));
+  if (early_end) return std::move(*early_end);
   FLEXI_TRY(auto copied, run.finish());
   FLEXI_TRY(const auto stored, journal->load());
   return CopyOutcome{std::move(copied), stored.sources.empty() ? "" : stored.sources.back().checkpoint};

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "apps/copy/copy_folder.hpp"
+#include "apps/copy/single_files.hpp"
 #include "connectors/file/file_names.hpp"
 #include "drivers/sqlite/connection.hpp"
 
@@ -54,8 +55,8 @@ Result<std::string> choose_folder(const std::string& data_dir, const CopyAddress
   const auto beside = outputs.empty() ? std::nullopt : record.find_beside(outputs.front());
   if (beside) record.checkpoint = beside->checkpoint, record.restart = beside->restart;
   if (beside && is_usable(beside->folder, record)) return beside->folder;
-  if (auto own = find_copy_folder(data_dir, addresses.action, record)) return *own;
-  return claim_copy_folder(data_dir, addresses.action);
+  if (auto own = find_copy_folder(data_dir, addresses.identifying_action(), record)) return *own;
+  return claim_copy_folder(data_dir, addresses.identifying_action());
 }
 
 }  // namespace
@@ -77,10 +78,15 @@ Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, 
 
 Result<void> CopyState::prepare(bool restart) {
   std::error_code error;
-  if (const auto earlier = CopyRecord::load(folder_)) record_.restart = earlier->restart;
+  if (const auto earlier = CopyRecord::load(folder_)) {
+    record_.restart = earlier->restart;
+    if (!earlier->instance.empty()) record_.instance = earlier->instance;
+  }
   if (restart) {
     for (const auto* suffix : {"-wal", "-shm", ""})
       if (std::filesystem::remove(database_file() + suffix, error); error) return core::unavailable(database_file() + " cannot be removed: " + error.message());
+    const auto staged = SingleFiles::staging_folder(folder_);
+    if (std::filesystem::remove_all(staged, error); error) return core::unavailable(staged + " cannot be removed: " + error.message());
     record_.restart = std::to_string(core::to_unix_micros(std::chrono::system_clock::now()));
     record_.checkpoint.clear();
   }

@@ -11,6 +11,8 @@
 
 #include "connectors/file/byte_input.hpp"
 #include "connectors/file/file_names.hpp"
+#include "core/destination_traits.hpp"
+#include "core/object_destination.hpp"
 #include "formats/csv_layout.hpp"
 #include "runtime/text/cell_format.hpp"
 #include "runtime/text/text_file.hpp"
@@ -76,7 +78,7 @@ class StepsWithFormats final : public core::Steps {
   std::vector<core::Entry> inputs_;
 };
 
-class DestinationWithFormats final : public core::Destination {
+class DestinationWithFormats final : public core::Destination, public core::RecordDiagnosis {
  public:
   DestinationWithFormats(std::shared_ptr<core::Destination> destination, CurrentFormats formats, bool follows_steps)
       : destination_(std::move(destination)), formats_(std::move(formats)), follows_steps_(follows_steps) {}
@@ -91,12 +93,16 @@ class DestinationWithFormats final : public core::Destination {
   core::Result<void> resume(std::string_view checkpoint) override { return destination_->resume(checkpoint); }
   std::string checkpoint() const override { return destination_->checkpoint(); }
   std::size_t max_batch_records() const override { return destination_->max_batch_records(); }
+  bool takes_control_events() const override { return destination_->takes_control_events(); }
   std::uint64_t escaped_cells() const override { return destination_->escaped_cells(); }
   std::uint64_t skipped_records() const override { return destination_->skipped_records(); }
   core::Result<std::string> probe() override { return destination_->probe(); }
+  bool suspects_record() const override { return diagnosis_ && diagnosis_->suspects_record(); }
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override { return diagnosis_->is_at_fault(record, following); }
 
  private:
   const std::shared_ptr<core::Destination> destination_;
+  core::RecordDiagnosis* const diagnosis_ = dynamic_cast<core::RecordDiagnosis*>(destination_.get());
   CurrentFormats formats_;
   const bool follows_steps_;
 };
@@ -111,6 +117,7 @@ void apply_current_cell_options(pipeline::FlowSpec& flow, const drivers::Endpoin
   const bool has_steps = std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps != nullptr; });
   for (auto& each : flow.destinations) {
     if (each.steps) each.steps = std::make_shared<StepsWithFormats>(each.steps, formats);
+    if (dynamic_cast<core::ObjectDestination*>(each.ordered.get())) continue;  // the wrapper would hide its interface
     if (each.ordered) each.ordered = std::make_shared<DestinationWithFormats>(each.ordered, formats, has_steps);
   }
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "apps/copy/single_files.hpp"
 #include "apps/server/data_directory.hpp"
 #include "connectors/file/open_file.hpp"
 #include "drivers/sqlite/connection.hpp"
@@ -25,12 +26,14 @@ Result<void> count_messages(SavedCopy& copy) {
 
 }  // namespace
 
-std::vector<SavedCopy> list_saved_copies(const std::string& data_dir) {
+std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std::string& source) {
   std::vector<SavedCopy> copies;
   std::error_code error, ignored;
   for (std::filesystem::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end; folder.increment(error)) {
     if (!folder->is_directory(ignored)) continue;
-    auto& copy = copies.emplace_back(SavedCopy{folder->path().filename(), folder->path(), CopyRecord::load(folder->path()).value_or(CopyRecord())});
+    auto record = CopyRecord::load(folder->path()).value_or(CopyRecord());
+    if (!source.empty() && record.source != source) continue;
+    auto& copy = copies.emplace_back(SavedCopy{.id = folder->path().filename(), .folder = folder->path(), .record = std::move(record)});
     for (const auto* name : {"/copy.json", "/flexiconnect.db", "/flexiconnect.db-wal"})
       if (const auto status = connectors::file::status_of(copy.folder + name); status && status->size > 0)
         copy.bytes += static_cast<std::uintmax_t>(status->size), copy.last_run = std::max(copy.last_run, status->modified);
@@ -43,6 +46,8 @@ std::vector<SavedCopy> list_saved_copies(const std::string& data_dir) {
 Result<void> remove_saved_copy(const SavedCopy& copy, bool force) {
   const auto directory = DataDirectory::open(copy.folder);
   if (!directory) return directory.error().kind == core::ErrorKind::conflict ? core::conflict(copy.id + " is running: stop it first") : directory.error();
+  if (!force && SingleFiles::has_staged_records(copy.folder))
+    return core::conflict(copy.id + " has rows that are not in their file yet, which would be lost: run the copy again, or add --force");
   if (!force && (copy.waiting != 0 || copy.failed != 0))
     return core::conflict(copy.id +
                           (copy.waiting ? " has " + std::to_string(*copy.waiting) + " waiting and " + std::to_string(*copy.failed) + " failed messages"

@@ -18,7 +18,8 @@ struct SavedCopy {
 };
 
 /// The copies of a data folder, least recently run first. Nothing is changed or migrated.
-std::vector<SavedCopy> list_saved_copies(const std::string& data_dir);
+/// @param source only those with this CopyRecord::source; empty: all
+std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std::string& source = {});
 /// @param force also if messages would be lost @return conflict if it is running, or has messages and `force` is false
 core::Result<void> remove_saved_copy(const SavedCopy& copy, bool force);
 

@@ -126,7 +126,7 @@ Result<std::optional<AddressTemplate>> AddressTemplate::of(const std::string& ur
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
   FLEXI_TRY(refuse_stray_braces(masked, endpoint));
   if (masked.expressions.empty()) return std::optional<AddressTemplate>();
-  const auto* connector = connector_of(endpoint);
+  const auto* connector = endpoint.scheme.starts_with("http") ? nullptr : connector_of(endpoint);
   const auto* support = connector ? connector->templates : endpoint.scheme.starts_with("http") ? &kWebhookTemplates : nullptr;
   if (!support) return templates_unsupported(endpoint);
 

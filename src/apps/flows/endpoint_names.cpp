@@ -26,17 +26,20 @@ namespace {
 constexpr std::size_t kQueryDigestDigits = 16, kSuffixDigits = 8;
 
 constexpr std::pair<std::string_view, std::uint16_t> kConnectorPorts[] = {
-    {"amqp", 5672},     {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},   {"mqtts", 8883},
-    {"nats", 4222},     {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379},  {"rediss", 6379},
-    {"mongodb", 27017}, {"otlp", 4318},  {"otlps", 4318},    {"syslog", 514},      {"syslogs", 6514}};
+    {"amqp", 5672},     {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},    {"mqtts", 8883},
+    {"nats", 4222},     {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379},   {"rediss", 6379},
+    {"mongodb", 27017}, {"otlp", 4318},  {"otlps", 4318},    {"syslog", 514},      {"syslogs", 6514}, {"mysql", 3306}};
+constexpr std::uint16_t kOpenSearchPort = 9200;
 
 /// An option that selects other data, or gives a checkpoint another meaning.
 struct Selector {
   std::string_view kind, option, default_value;
 };
-constexpr Selector kSelectors[] = {{"amqp", "exchange", ""},     {"amqp", "key", ""},         {"amqp", "queue", ""},      {"cron", "zone", ""},
-                                   {"postgres", "cursor", "id"}, {"postgres", "changes", ""}, {"redis", "database", "0"}, {"mail", "to", ""},
-                                   {"mail", "template", ""},     {"syslog", "protocol", ""}};
+constexpr Selector kSelectors[] = {
+    {"amqp", "exchange", ""},    {"amqp", "key", ""},        {"amqp", "queue", ""},     {"cron", "zone", ""},         {"postgres", "cursor", "id"},
+    {"postgres", "changes", ""}, {"redis", "database", "0"}, {"mail", "to", ""},        {"mail", "template", ""},     {"syslog", "protocol", ""},
+    {"mongodb", "changes", ""},  {"sqlite", "table", ""},    {"sqlite", "query", ""},   {"sqlite", "cursor", "none"}, {"sqlite", "changes", ""},
+    {"postgres", "query", ""},   {"mysql", "query", ""},     {"mysql", "cursor", "id"}, {"mysql", "changes", ""},     {"s3", "endpoint", ""}};
 
 /// Cryptographic, because the text may contain a token.
 std::string digest_prefix(std::string_view text, std::size_t digits) {
@@ -53,6 +56,7 @@ std::string endpoint_kind(const Endpoint& endpoint) {
 
 /// 0: the scheme has no server.
 std::uint16_t scheme_port(const Endpoint& endpoint) {
+  if (endpoint_kind(endpoint) == "opensearch") return kOpenSearchPort;
   for (auto& [scheme, port] : kConnectorPorts)
     if (scheme == endpoint.scheme) return port;
   const auto scheme = core::scheme_of(endpoint.scheme + "://");
@@ -75,7 +79,7 @@ std::string canonical_hosts(const Endpoint& endpoint) {
 /// Symbolic links are not resolved: the identity must not depend on whether the file exists.
 std::string canonical_path(const Endpoint& endpoint, std::string_view kind) {
   if (kind == "amqp" && endpoint.path == "/") return {};  // the default virtual host
-  if (kind != "file" || endpoint.path == "-") return endpoint.path;
+  if ((kind != "file" && kind != "sqlite") || endpoint.path == "-") return endpoint.path;
   std::error_code failed;
   const runtime::MaskedTemplate masked(endpoint.path);
   const auto path = std::filesystem::absolute(runtime::expand_home(masked.text), failed);
@@ -91,11 +95,20 @@ std::string selecting_options(const Endpoint& endpoint, std::string_view kind) {
       if (option == selector.option && !given.empty()) value = given;
     if (value != selector.default_value) text.append(text.empty() ? "?" : "&").append(selector.option).append("=").append(value);
   }
+  // Of the session settings in libpq's `options`, only this one selects other tables.
+  const auto settings = kind == "postgres" ? endpoint.option("options") : "";
+  if (const auto at = settings.rfind("search_path="); at != settings.npos)
+    text.append(text.empty() ? "?" : "&").append(settings, at, settings.find(" -", at) - at);
   return text;
 }
 
+/// Empty if the address has no query besides our options.
 std::string query_digest(const Endpoint& endpoint) {
-  const std::multimap<std::string, std::string> sorted(endpoint.options.begin(), endpoint.options.end());
+  std::multimap<std::string, std::string> sorted;
+  for (const auto& [name, value] : endpoint.options)
+    if (!connector_of(endpoint)) sorted.emplace(name, value);
+    else if (name.starts_with('?')) sorted.emplace(name.substr(1), value);
+  if (sorted.empty()) return {};
   std::string text;
   for (auto& [name, value] : sorted) text += std::to_string(name.size()) + ":" + name + std::to_string(value.size()) + ":" + value;
   return digest_prefix(text, kQueryDigestDigits);
@@ -123,12 +136,8 @@ EndpointIdentity identity_of_url(const std::string& url) {
   const auto& endpoint = parsed.value();
   const auto kind = endpoint_kind(endpoint);
   const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint, kind) + selecting_options(endpoint, kind);
-  const bool has_query = !connector_of(endpoint) && !endpoint.options.empty();
-  return {.kind = kind,
-          .address = has_query ? base + "?" + query_digest(endpoint) : base,
-          .base = base,
-          .display = endpoint.name,
-          .plain_display = endpoint.plain_name};
+  const auto query = query_digest(endpoint);
+  return {.kind = kind, .address = query.empty() ? base : base + "?" + query, .base = base, .display = endpoint.name, .plain_display = endpoint.plain_name};
 }
 
 }  // namespace

@@ -8,9 +8,14 @@
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "connectors/file/file_names.hpp"
+#include "connectors/file/folder_store.hpp"
+#include "core/object_destination.hpp"
 #include "pipeline/shape.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/text_file.hpp"
 #include "runtime/text/unicode.hpp"
+#include "tables/selection.hpp"
 
 namespace flexi::apps {
 
@@ -25,9 +30,25 @@ bool starts_address(const std::string& text) {
   return sample_address(text).find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") || (endpoint && connector_of(endpoint.value()));
 }
 
+/// Whether its path is a file, so that an option names the table.
+bool is_database_file(const Endpoint& endpoint) { return connector_of(endpoint) && connector_of(endpoint)->claims_path; }
+
+bool reads_database_file(const std::string& source, const Endpoint& to) {
+  const auto path = runtime::expand_home(to.path);
+  if (const auto input = file_path_of(source)) return connectors::file::would_read(*input, path);
+  const auto from = Endpoint::parse(source);
+  if (!from || !is_database_file(from.value()) || connectors::file::real_path(runtime::expand_home(from.value().path)) != connectors::file::real_path(path))
+    return false;
+  return !from.value().option("changes").empty() || runtime::in_lower_case(from.value().option("table")) == runtime::in_lower_case(to.option("table"));
+}
+
 /// The source that reads the destination's file under another name, or through a folder or pattern.
 const NamedAddress* find_file_source(const std::vector<NamedAddress>& sources, const std::string& destination) {
-  const auto output = file_path_of(destination);
+  if (const auto to = Endpoint::parse(destination).value(); is_database_file(to))
+    for (auto& source : sources)
+      if (reads_database_file(source.url, to)) return &source;
+  auto output = file_path_of(destination);
+  if (output) *output += connectors::file::part_suffix(Endpoint::parse(destination).value());
   for (auto& source : sources)
     if (const auto input = file_path_of(source.url); input && output && connectors::file::would_read(*input, *output)) return &source;
   return nullptr;
@@ -43,7 +64,8 @@ core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoin
   for (const auto& [key, value] : entry.settings) {
     const bool paces_requests = is_among(key, {"timeout", "rate", "concurrency", "ordered", "batch"});
     if (is_among(key, {"method", "secret_file", "oauth", "batch"}) && !is_webhook) return core::invalid_argument(key + " applies only to webhooks");
-    if (paces_requests && connector_of(endpoint) && endpoint.scheme != "mail") return core::invalid_argument(key + " applies only to webhooks and services");
+    if (paces_requests && !is_webhook && connector_of(endpoint) && endpoint.scheme != "mail")
+      return core::invalid_argument(key + " applies only to webhooks and services");
     if ((paces_requests || is_among(key, {"retry"})) && buffer == Buffer::rabbitmq)
       return core::invalid_argument(key + " applies only to the journal, and amqp.url makes RabbitMQ the buffer");
   }
@@ -62,13 +84,28 @@ core::Result<void> check_template(const std::string& url, const std::vector<Name
   return core::ok();
 }
 
+core::Result<void> check_objects(const std::string& url, const std::vector<NamedAddress>& sources, Buffer buffer) {
+  if (buffer == Buffer::rabbitmq)
+    return core::invalid_argument("writing objects requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
+  if (file_path_of(url) || sample_address(url) != url) return core::ok();  // these have their own checks
+  FLEXI_TRY(const auto to, Endpoint::parse(url));
+  const AddressTemplate fixed{.support = connector_of(to)->templates, .sample = to, .pattern = {.literals = {to.path}}};
+  for (const auto& source : sources)
+    if (fixed.support && fixed.is_read_by(source.url))
+      return core::invalid_argument("its output could be read again by the source " + Endpoint::parse(source.url).value().name + ": name another folder");
+  return core::ok();
+}
+
 core::Result<void> check_entry(const NamedAddress& entry, const services::broker::CustomActionOptions& action, Buffer buffer) {
-  FLEXI_TRY(check_destination(entry.url));
+  FLEXI_TRY(const auto destination, check_destination(entry.url));
   FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
   const auto checked = [&]() -> core::Result<void> {
     FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
     FLEXI_TRY(check_keys(entry, endpoint, buffer));
     FLEXI_TRY(check_template(entry.url, action.from, buffer));
+    FLEXI_TRY(dynamic_cast<core::ObjectDestination*>(destination.get()) ? check_objects(entry.url, action.from, buffer) : core::ok());
+    if (buffer == Buffer::rabbitmq && destination && destination->takes_control_events())
+      return core::invalid_argument("apply=changes with create=yes requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
     if (options.when != action.when || options.shape != action.shape) {
       FLEXI_TRY(pipeline::Shape::make(options.when, options.shape));
     }
@@ -99,11 +136,13 @@ std::vector<std::string> sources_where(const services::broker::CustomActionOptio
 /// Rows of several tables would overwrite each other, and a truncate of one would remove all.
 bool mixes_tables(const services::broker::CustomActionOptions& action, const NamedAddress& entry) {
   const auto to = Endpoint::parse(entry.url).value();
-  const bool names_table = std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
-  if (!applies_changes(entry) || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
+  const bool names_index = connector_of(to) && connector_of(to)->schemes.front() == "opensearch" && !to.path.empty() && !runtime::has_template(entry.url);
+  const bool names_table = is_database_file(to) ? !to.option("table").empty() : std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
+  if (!applies_changes(entry) || !(names_table || names_index) || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
   return std::ranges::any_of(action.from, [&](auto& source) {
     const auto from = Endpoint::parse(source.url);
-    return from && runtime::parse_list(from.value().option("changes")).size() > 1;
+    const tables::Selection selection(from ? from.value().option("changes") : "", "");
+    return selection.included().size() > 1 || selection.has_patterns();
   });
 }
 
@@ -111,9 +150,7 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
   std::set<std::string> used, unnamed_sources;
   for (auto& entry : action.from) {
     const auto address = canonical_address(entry.url);
-    if (!entry.headers.empty() || !entry.settings.empty())
-      problems.push_back({name + ".from", "has an entry with an unknown key: the keys are name, url and renamed_from"});
-    else if (auto source = open_source(entry.url); !source) problems.push_back({name + ".from", source.error().message});
+    if (auto source = open_source(entry, action.public_only); !source) problems.push_back({name + ".from", source.error().message});
     else if (entry.name.empty() && !unnamed_sources.insert(address.starts_with("file:") ? address : entry.url).second)
       problems.push_back({name + ".from", source.value().name + " is listed twice: remove one, or name them with { name = \"…\", url = \"…\" }"});
     else if (address != "file:-") used.insert(address);  // standard input is not standard output
@@ -124,10 +161,8 @@ void check_addresses(runtime::Problems& problems, const std::string& name, const
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
                                             " is listed twice, or is also a source of this action, which would make its messages loop"});
     else if (mixes_tables(action, entry))
-      problems.push_back(
-          {name + ".to",
-           Endpoint::parse(entry.url).value().name +
-               " would receive the changes of several tables: end its address with the database, so that each goes to its own, or choose one with when"});
+      problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would receive the changes of several tables: end its address with the "
+                                                                                  "database or server, so that each goes to its own, or choose one with when"});
     else if (const auto* source = find_file_source(action.from, entry.url))
       problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would be read again by the source " +
                                             Endpoint::parse(source->url).value().name + ": name a file elsewhere"});

@@ -5,6 +5,7 @@
 
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/chained_actions.hpp"
+#include "apps/flows/http_source.hpp"
 #include "apps/flows/log_destination.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/flows/service_address.hpp"
@@ -16,10 +17,14 @@
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/mongodb/mongodb.hpp"
 #include "connectors/mqtt/mqtt.hpp"
+#include "connectors/mysql/mysql.hpp"
 #include "connectors/nats/nats.hpp"
+#include "connectors/opensearch/opensearch.hpp"
 #include "connectors/otlp/otlp.hpp"
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/redis/redis.hpp"
+#include "connectors/s3/s3.hpp"
+#include "connectors/sqlite/sqlite.hpp"
 #include "connectors/syslog/syslog.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
@@ -48,15 +53,20 @@ const Connector* const kConnectors[] = {
     &connectors::amqp::kConnector,
     &connectors::cron::kConnector,
     &connectors::file::kConnector,
+    &kHttpConnector,
     &connectors::kafka::kConnector,
     &kLogConnector,
     &kMailConnector,
     &connectors::mongodb::kConnector,
     &connectors::mqtt::kConnector,
+    &connectors::mysql::kConnector,
     &connectors::nats::kConnector,
+    &connectors::opensearch::kConnector,
     &connectors::otlp::kConnector,
     &connectors::postgres::kConnector,
     &connectors::redis::kConnector,
+    &connectors::s3::kConnector,
+    &connectors::sqlite::kConnector,
     &connectors::syslog::kConnector,
 };
 
@@ -140,6 +150,11 @@ bool is_own_service(const std::string& url) {
 }
 
 Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
+  return open_source({.url = std::string(url)}, false, std::move(reader), peek);
+}
+
+Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public_only, std::string reader, bool peek) {
+  const auto& url = entry.url;
   FLEXI_TRY(auto endpoint, Endpoint::parse(url));
   FLEXI_TRY(refuse_template(url));
   endpoint.reader = std::move(reader);
@@ -148,7 +163,9 @@ Result<OpenedSource> open_source(std::string_view url, std::string reader, bool 
   FLEXI_TRY(extract_placement(endpoint));
   auto* connector = connector_of(endpoint);
   if (!connector || !connector->source) return endpoint.wrong("cannot be a source: a source begins with " + schemes_with(&Connector::source));
-  FLEXI_TRY(auto source, connector->source(endpoint));
+  if (connector != &kHttpConnector && !(entry.headers.empty() && entry.settings.empty()))
+    return core::invalid_argument("has an entry with an unknown key: the keys are name, url and renamed_from");
+  FLEXI_TRY(auto source, connector == &kHttpConnector ? make_http_source(entry, endpoint, public_only) : connector->source(endpoint));
   return OpenedSource{endpoint.name, std::move(id_field), std::move(source)};
 }
 

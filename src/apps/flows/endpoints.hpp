@@ -22,7 +22,7 @@ class OwnServices;
 using ConnectForeign = std::function<core::Result<std::unique_ptr<core::Client>>(std::string endpoint)>;
 
 std::span<const connectors::Connector* const> all_connectors();
-/// Null for webhooks, services and unknown schemes.
+/// Null for services and unknown schemes. That of an HTTP address has no destination, because that is a webhook.
 const connectors::Connector* connector_of(const drivers::Endpoint& endpoint);
 
 /// The path of a `file:` address. None for other addresses, templates, standard input and output, pipes and devices.
@@ -39,6 +39,8 @@ struct OpenedSource {
 /// @param reader Endpoint::reader
 /// @return invalid_argument that says what is wrong with the address, or lists the schemes
 core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect", bool peek = false);
+/// With what only an HTTP source has: the entry's headers and OAuth, and its action's `public_only`.
+core::Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public_only, std::string reader = "flexiconnect", bool peek = false);
 
 /// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
 /// @param services what `log:` delivers to

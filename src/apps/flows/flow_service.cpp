@@ -63,7 +63,13 @@ Result<Reply> resume_source(Pipeline& pipeline, JsonObject& params, const CallCo
 Result<Reply> reset_source(Pipeline& pipeline, JsonObject& params, const CallContext&) {
   FLEXI_TRY(const auto label, params.required_string("label"));
   FLEXI_TRY(const auto new_ids, params.boolean("new_ids"));
+  FLEXI_TRY(const auto names, params.strings("tables"));
   FLEXI_TRY(params.nothing_unknown());
+  if (names) {
+    if (names->empty() || new_ids.value_or(false)) return core::invalid_argument("tables must name a table, and cannot be combined with new_ids");
+    FLEXI_TRY(pipeline.reset_tables(label, *names));
+    return Reply{.message = "reset; a new snapshot replaces the rows of these tables"};
+  }
   FLEXI_TRY(pipeline.reset_source(label, new_ids.value_or(false)));
   return Reply{.message = new_ids.value_or(false) ? "reset; its messages are read again under new ids"
                                                   : "reset; its messages are read again under their ids, so a destination that still has an id skips it"};

@@ -10,9 +10,11 @@
 #include "apps/flows/webhook_client.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "drivers/wire/digest_id.hpp"
+#include "expressions/ambiguous_names.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
+#include "services/broker/batch_body.hpp"
 #include "steps/parallel_chain.hpp"
 
 namespace flexi::apps {
@@ -64,6 +66,7 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
   const bool is_pipe = endpoint.scheme == "file" && !file_path_of(spec.settings);
   if (connector.position == Position::checkpoint && !is_pipe) spec.reset = Reset::checkpoint;
   if (connector.position == Position::reader_group && group.empty()) spec.reset = Reset::reader;
+  if (connector.reset_table && connector.reads_changes && connector.reads_changes(endpoint)) spec.reset_table = connector.reset_table;
   spec.describe_position = [&connector, group, is_pipe](const std::string& checkpoint, const std::string& reader) {
     auto text = connector.describe_checkpoint && !is_pipe ? connector.describe_checkpoint(checkpoint) : "";
     if (text.empty() && connector.position == Position::reader_group) text = "that of the consumer group " + (group.empty() ? reader : group);
@@ -71,12 +74,12 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
   };
 }
 
-Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity, const std::string& reader) {
-  FLEXI_TRY(auto checked, open_source(entry.url));
+Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity, const std::string& reader, bool public_only) {
+  FLEXI_TRY(auto checked, open_source(entry, public_only));
   // A changed schedule has nothing to read again, so it need not wait for a decision on the old one.
   if (identity.kind == "cron") identity.kind = identity.address;
-  const auto open = [url = entry.url](const std::string& name) -> Result<std::unique_ptr<core::Source>> {
-    FLEXI_TRY(auto opened, open_source(url, name));
+  const auto open = [entry, public_only](const std::string& name) -> Result<std::unique_ptr<core::Source>> {
+    FLEXI_TRY(auto opened, open_source(entry, public_only, name));
     return std::move(opened.source);
   };
   pipeline::SourceSpec spec{std::move(identity),
@@ -88,6 +91,11 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(entry.url));
   describe_position(spec, endpoint);
   FLEXI_TRY(spec.settings, runtime::expand_address(entry.url));  // a changed secret restarts it too
+  if (spec.identity.kind == "http") {
+    FLEXI_TRY(auto login, DestinationOptions::of(entry, {}));
+    login.public_only = public_only;
+    spec.settings = connection_key(entry, login);
+  }
   return spec;
 }
 
@@ -110,11 +118,12 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
 Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const DestinationOptions& options,
                                  std::function<void(const std::string&)> warn) {
   if (!options.when.empty() || !options.shape.empty()) {
-    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, std::move(warn)));
+    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, warn));
   }
   if (!runtime::has_template(url)) return core::ok();
   FLEXI_TRY(const auto address, AddressTemplate::of(url));
-  FLEXI_TRY(spec.target, address->compile());
+  FLEXI_TRY(auto target, address->compile());
+  spec.target = expressions::with_ambiguity_warnings(std::move(target), address->expressions, std::move(warn));
   return core::ok();
 }
 
@@ -171,6 +180,9 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);
   spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
+  FLEXI_TRY(const auto body, services::broker::BatchBody::of(entry));
+  spec.sending.array_prefix = body.prefix;
+  spec.sending.array_suffix = body.suffix;
   if (spec.target) spec.sending.pauses_when_gone = false;  // 410 concerns one path
   return spec;
 }
@@ -203,7 +215,7 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
   const auto reads = [&options](const char* name) { return std::ranges::count(options.origin_names, name) > 0; };
   if (reads("host")) flow.origin_host = ports_.origin_host;
   for (std::size_t i = 0; auto& identity : identities_of(action, options.from)) {
-    FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader));
+    FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader, options.public_only));
     FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
     source.has_group = placement == connectors::Connector::Placement::group;
     source.origin = {.file = reads("file"), .topic = reads("topic"), .sender = reads("sender"), .host = flow.origin_host};
@@ -223,7 +235,12 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto steps, make_steps(action, options));
     flow.destinations.push_back(std::move(steps));
   }
-  flow.needs_extended_entries = !options.origin_names.empty() || !options.hook_keep.empty() ||
+  const bool needs_control_events = std::ranges::any_of(flow.destinations, [](auto& each) { return each.ordered && each.ordered->takes_control_events(); });
+  for (auto& source : flow.sources) {
+    source.needs_control_events = needs_control_events;
+    if (needs_control_events) source.settings += " with control events";
+  }
+  flow.needs_extended_entries = needs_control_events || !options.origin_names.empty() || !options.hook_keep.empty() ||
                                 std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/flows/table_progress.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 
@@ -42,6 +43,7 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   if (!source.position.empty()) json.field("position", source.position);
   if (!source.owner.empty()) json.field("owner", source.owner);
   if (source.retained_bytes) json.field("retained_bytes", *source.retained_bytes);
+  write_table_progress(json, source.tables);
   if (source.lag) json.field("lag", *source.lag);
   else if (source.total > 0) json.field("lag_bytes", source.total - std::min(source.done, source.total));
 }

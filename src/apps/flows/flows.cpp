@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "runtime/text/murmur.hpp"
 
@@ -40,10 +41,11 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
 }
 
 Result<std::vector<pipeline::FlowSpec>> Flows::specs_of(const services::broker::CustomActions& actions) {
-  const auto known = pipeline_->status().destinations;
+  std::set<std::string> known;
+  for (const auto& destination : pipeline_->status().destinations) known.insert(destination.label);
   std::vector<pipeline::FlowSpec> specs;
   for (const auto& [name, options] : actions) {
-    const bool had_sources = std::any_of(known.begin(), known.end(), [&name = name](auto& destination) { return destination.label == name; });
+    const bool had_sources = known.contains(name);
     if (options.from.empty() && options.to.empty() && !had_sources) continue;
     FLEXI_TRY(auto spec, specs_.make(name, options));
     specs.push_back(std::move(spec));

@@ -21,6 +21,7 @@ class Flows final : public core::Handler {
                                                    core::SharedJournal* shared = nullptr);
 
   pipeline::Pipeline& pipeline() { return *pipeline_; }
+  bool lacks_threads() const { return scheduler_->lacks_threads(); }
   /// Of the actions that have sources, destinations or a backlog. Changes nothing.
   core::Result<std::vector<pipeline::FlowSpec>> specs_of(const services::broker::CustomActions& actions);
   /// @return Pipeline::configure()'s notes

@@ -8,7 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <charconv>
 
-#include "apps/flows/service_address.hpp"
+#include "drivers/http/client.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
@@ -40,7 +40,7 @@ std::chrono::seconds lifetime_in(std::string_view answer) {
 runtime::NamedAddress::Pairs OAuthToken::headers_for(const services::broker::OAuthOptions& options) {
   runtime::NamedAddress::Pairs headers{{"Accept", "application/json"}};
   if (options.login == "basic")
-    headers.emplace_back("Authorization", basic_authorization(percent_encode(options.client_id), percent_encode(options.client_secret)));
+    headers.emplace_back("Authorization", drivers::http::basic_authorization(percent_encode(options.client_id), percent_encode(options.client_secret)));
   return headers;
 }
 
@@ -75,6 +75,11 @@ core::awaitable<Result<void>> OAuthToken::refresh(core::CallContext context) {
     if (cancelled) break;
   }
   co_return no_token("its server did not answer in time");
+}
+
+Result<void> OAuthToken::refresh_with(const std::function<Result<core::Reply>(const std::string& form)>& post) {
+  FLEXI_TRY(const auto turn, take_turn());
+  return turn == Turn::ready ? core::ok() : adopt(post(form_));
 }
 
 Result<void> OAuthToken::adopt(const Result<core::Reply>& reply) {

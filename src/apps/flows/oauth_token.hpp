@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -18,11 +19,13 @@ class OAuthToken {
  public:
   /// For the client of the token endpoint.
   static runtime::NamedAddress::Pairs headers_for(const services::broker::OAuthOptions& options);
-  /// @param server a webhook client of the token endpoint
+  /// @param server a webhook client of the token endpoint; null if only refresh_with() is used
   OAuthToken(std::unique_ptr<core::Client> server, const services::broker::OAuthOptions& options);
 
   /// Fetches a token unless there is one that is not about to expire. @return unavailable, which is no fault of any message
   core::awaitable<core::Result<void>> refresh(core::CallContext context);
+  /// The same for a single caller that may block. @param post sends this form to the token endpoint
+  core::Result<void> refresh_with(const std::function<core::Result<core::Reply>(const std::string& form)>& post);
   /// The latest, even if it was discarded.
   std::string value() const;
   /// Makes the next refresh() fetch another, unless that has happened since.

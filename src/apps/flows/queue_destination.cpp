@@ -9,8 +9,8 @@
 #include <span>
 #include <vector>
 
+#include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
-#include "pipeline/cell_hop.hpp"
 #include "runtime/async/task_scope.hpp"
 
 namespace flexi::apps {
@@ -61,7 +61,7 @@ class QueueDestination final : public core::Destination {
         .action = label_, .via = core::Via::amqp, .ack = core::Ack::accepted, .id_from_caller = record.id_from_caller, .accepted_at = record.accepted_at};
     FLEXI_TRY(request.id, core::MessageId::parse(record.message_id));
     request.payload = drivers::wire::payload_of(record.record);
-    FLEXI_TRY(auto hops, pipeline::CellHop::hops_of(record));
+    FLEXI_TRY(auto hops, drivers::wire::CellHop::hops_of(record));
     return Publication{.record = &record, .request = std::move(request), .hops = std::move(hops)};
   }
 

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "core/source.hpp"
+#include "runtime/config/options.hpp"
 
 namespace flexi::apps {
 
@@ -11,9 +12,10 @@ struct SourceReading {
   std::function<core::Result<void>(const core::Record&, const core::Origin&)> visit;
   std::uint64_t limit = UINT64_MAX;  ///< of records
   std::function<void(const std::string&)> warn{};
+  bool public_only = false;
 };
 
 /// Reads what a source has now, on this thread, and changes no position. @return invalid_argument if it cannot be peeked
-core::Result<void> read_source(const std::string& url, const SourceReading& reading);
+core::Result<void> read_source(const runtime::NamedAddress& entry, const SourceReading& reading);
 
 }  // namespace flexi::apps

@@ -3,9 +3,10 @@
 
 #include "apps/flows/address_template.hpp"
 #include "drivers/endpoint/endpoint.hpp"
+#include "drivers/http/client.hpp"
 #include "runtime/config/address_secrets.hpp"
+#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
-#include "runtime/text/base64.hpp"
 
 namespace flexi::apps {
 
@@ -18,17 +19,16 @@ std::string SecretValues::hide(std::string text) const {
   return text;
 }
 
-std::string basic_authorization(const std::string& user, const std::string& password) { return "Basic " + runtime::base64_encode(user + ":" + password); }
-
 core::Result<ServiceAddress> ServiceAddress::of(const std::string& written) {
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(written));
   ServiceAddress address;
   auto& secrets = address.secrets.values;
   FLEXI_TRY(address.url, runtime::expand_address(sample_address(written), &secrets));
+  address.url = address.url.substr(0, runtime::find_option_fragment(address.url));
   runtime::mask_secrets(address.url, &secrets);
   if (!endpoint.scheme.starts_with("http") || (endpoint.user.empty() && endpoint.password.empty())) return address;
 
-  address.authorization = basic_authorization(endpoint.user, endpoint.password);
+  address.authorization = drivers::http::basic_authorization(endpoint.user, endpoint.password);
   secrets.push_back(endpoint.password);
   secrets.push_back(address.authorization.substr(address.authorization.find(' ') + 1));
   const auto begin = address.url.find("://") + 3;

@@ -24,7 +24,4 @@ struct ServiceAddress {
   static core::Result<ServiceAddress> of(const std::string& written);
 };
 
-/// "Basic …". Source: RFC 7617
-std::string basic_authorization(const std::string& user, const std::string& password);
-
 }  // namespace flexi::apps

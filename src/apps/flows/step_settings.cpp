@@ -60,7 +60,7 @@ steps::Environment step_environment(const std::string& action, std::function<voi
   const auto read_file = [warn](const std::string& path, const steps::Environment::RowVisitor& visit) -> core::Result<void> {
     const auto address = address_of_argument(path);
     if (path.starts_with("file:") || !file_path_of(address)) return core::invalid_argument("lookup takes the plain path of a file");
-    return read_source(address, {.visit = visit, .warn = warn});
+    return read_source({.url = address}, {.visit = visit, .warn = warn});
   };
   return {.action = action, .read_file = read_file, .warn = std::move(warn)};
 }

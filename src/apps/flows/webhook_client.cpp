@@ -20,12 +20,6 @@ using transports::http::WebhookOptions;
 
 namespace {
 
-struct ResolvedWebhook {
-  ServiceAddress address;
-  WebhookOptions options{};
-  services::broker::OAuthOptions oauth{};
-};
-
 Result<void> resolve_headers(const DestinationOptions& options, ResolvedWebhook& resolved) {
   auto& secrets = resolved.address.secrets.values;
   int logins = !resolved.address.authorization.empty() + !options.oauth.token_url.empty();
@@ -54,17 +48,6 @@ Result<void> resolve_oauth(ResolvedWebhook& resolved) {
   if (!runtime::net::parse_url(oauth.token_url, oauth.token_url.starts_with("https:") ? "https" : "http", 1))
     return core::invalid_argument("oauth.token_url must be an https:// or http:// address without a login");
   return core::ok();
-}
-
-Result<ResolvedWebhook> resolve_webhook(const std::string& url, const DestinationOptions& options) {
-  if (options.public_only && runtime::has_references(sample_address(url)))
-    return core::invalid_argument("with public_only, an address must not have a ${…} reference: whoever sets it could read this machine's secrets");
-  FLEXI_TRY(auto address, ServiceAddress::of(url));
-  ResolvedWebhook resolved{std::move(address), {runtime::expand_home(options.secret_file), options.public_only, options.method}, options.oauth};
-  for (char& c : resolved.options.method) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  FLEXI_TRY(resolve_headers(options, resolved));
-  FLEXI_TRY(resolve_oauth(resolved));
-  return resolved;
 }
 
 class WebhookClient final : public core::Client {
@@ -101,6 +84,17 @@ class WebhookClient final : public core::Client {
 };
 
 }  // namespace
+
+Result<ResolvedWebhook> resolve_webhook(const std::string& url, const DestinationOptions& options) {
+  if (options.public_only && runtime::has_references(sample_address(url)))
+    return core::invalid_argument("with public_only, an address must not have a ${…} reference: whoever sets it could read this machine's secrets");
+  FLEXI_TRY(auto address, ServiceAddress::of(url));
+  ResolvedWebhook resolved{std::move(address), {runtime::expand_home(options.secret_file), options.public_only, options.method}, options.oauth};
+  for (char& c : resolved.options.method) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  FLEXI_TRY(resolve_headers(options, resolved));
+  FLEXI_TRY(resolve_oauth(resolved));
+  return resolved;
+}
 
 Result<void> check_webhook(const std::string& url, const DestinationOptions& options) {
   FLEXI_TRY(resolve_webhook(url, options));

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "apps/flows/service_address.hpp"
 #include "core/transport.hpp"
 #include "services/broker/destination_options.hpp"
 #include "transports/http/http.hpp"
@@ -14,6 +15,15 @@ namespace flexi::apps {
 /// @param is_listed whether its host may be shown among the peers
 using ConnectWebhook =
     std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& url, const transports::http::WebhookOptions& options, bool is_listed)>;
+
+/// An HTTP address and its logins, checked and with their references expanded.
+struct ResolvedWebhook {
+  ServiceAddress address;
+  transports::http::WebhookOptions options{};
+  services::broker::OAuthOptions oauth{};
+};
+
+core::Result<ResolvedWebhook> resolve_webhook(const std::string& url, const services::broker::DestinationOptions& options);
 
 /// Checks what make_webhook_client() needs, without connecting.
 core::Result<void> check_webhook(const std::string& url, const services::broker::DestinationOptions& options);

@@ -113,12 +113,14 @@ void Actions::start() {
 }
 
 core::awaitable<void> Actions::sample_flows() {
-  while (!stopping_) {
+  for (bool lacked_threads = false; !stopping_;) {
     sample_tick_.expires_after(FlowMonitor::kInterval);
     boost::system::error_code ignored;
     co_await sample_tick_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     monitor_.sample();
     report_readiness();
+    const bool lacks_threads = flows_ && flows_->lacks_threads();
+    if (!std::exchange(lacked_threads, lacks_threads) && lacks_threads) process_.log.error(pipeline::kThreadLimitMessage, {});
   }
 }
 
@@ -174,6 +176,7 @@ std::string Actions::access_json() const {
     json.begin_object().field("action", name).key("callers").begin_array();
     for (const auto& word : rule.words()) json.value(word);
     refusals_.write_fields(json.end_array(), name);
+    if (const auto action = set.options.find(name); action != set.options.end() && !action->second.hook.empty()) json.field("hook", action->second.hook);
     json.end_object();
   }
   return json.end_array().end_object().take();

@@ -58,7 +58,7 @@ std::vector<std::string> ordered_labels(const services::broker::CustomActions& a
   auto label = labels.begin();
   for (auto& [name, action] : actions)
     for (auto& to : action.to) {
-      if (const auto endpoint = drivers::Endpoint::parse(to.url); endpoint && connector_of(endpoint.value())) ordered.push_back(*label);
+      if (const auto endpoint = drivers::Endpoint::parse(to.url); endpoint && connector_of(endpoint.value()) && connector_of(endpoint.value())->destination) ordered.push_back(*label);
       ++label;
     }
   return ordered;

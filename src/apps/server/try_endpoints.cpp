@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/try_endpoints.hpp"
 
-#include <boost/asio/connect.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <future>
-#include <optional>
 #include <thread>
 
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/service_address.hpp"
-#include "runtime/net/address.hpp"
+#include "drivers/endpoint/certificate_errors.hpp"
+#include "drivers/tcp/buffered_socket.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/net/tls.hpp"
 
 namespace flexi::apps {
 
-namespace asio = boost::asio;
 using core::Result;
 using drivers::Endpoint;
 using std::chrono::milliseconds;
@@ -23,43 +21,54 @@ namespace {
 
 using Found = Result<std::string>;
 
-/// Whether anybody listens at the address of a service.
-Found knock(const Endpoint& service, milliseconds patience) {
+/// Whether anybody listens at the address of a service and, with TLS, has a valid certificate.
+Found knock(const Endpoint& service, const runtime::net::TlsFiles& files, milliseconds patience) {
+  using runtime::net::Tls;
   const auto scheme = core::scheme_of(service.scheme + "://");
   if (!scheme || service.hosts.empty()) return core::unimplemented(service.name + " can't be tested");
-  FLEXI_TRY(const auto peer, runtime::net::parse_authority(service.hosts.front(), scheme->port));
-  asio::io_context context;
-  asio::ip::tcp::resolver resolver(context);
-  asio::ip::tcp::socket socket(context);
-  std::optional<boost::system::error_code> ended;
-  resolver.async_resolve(peer.host, std::to_string(peer.port), [&](boost::system::error_code failed, const auto& addresses) {
-    if (failed) ended = failed;
-    else asio::async_connect(socket, addresses, [&ended](boost::system::error_code refused, const auto&) { ended = refused; });
-  });
-  context.run_for(patience);
-  if (!ended) return core::deadline_exceeded(service.name + " does not answer");
-  if (*ended) return core::unavailable(service.name + " can't be reached: " + ended->message());
+  const auto deadline = drivers::tcp::Clock::now() + patience;
+  drivers::tcp::BufferedSocket socket;
+  auto connected = socket.connect(service.hosts_or("", scheme->port).front(), deadline);
+  if (connected && scheme->secure && !service.scheme.starts_with("nats")) {  // NATS starts in plain text
+    FLEXI_TRY(const auto tls, Tls::make(Tls::End::client, files, {}, runtime::LogSink::none()));
+    connected = socket.start_tls(tls, deadline);
+  }
+  if (!connected) return core::unavailable(service.name + " can't be reached: " + connected.error().message);
   return std::string();
 }
 
-Found look_at_source(const std::string& url) {
-  FLEXI_TRY(auto opened, open_source(url));
-  return opened.source->probe();
-}
-
-Found look_at_destination(const std::string& url, milliseconds patience) {
-  FLEXI_TRY(auto destination, check_destination(url));
-  if (destination) return destination->probe();
+Found knock_without_secrets(const std::string& url, const runtime::net::TlsFiles& files, milliseconds patience) {
   FLEXI_TRY(const auto service, Endpoint::parse(url));
   FLEXI_TRY(const auto address, ServiceAddress::of(url));
-  auto found = knock(service, patience);
+  auto found = knock(service, files, patience);
   if (!found) found.error().message = address.secrets.hide(found.error().message);
   return found;
 }
 
+Found look_at_source(const std::string& url, milliseconds patience) {
+  FLEXI_TRY(const auto from, Endpoint::parse(url));
+  if (from.scheme.starts_with("http")) {  // a request to an API may be metered, so it is only dialled
+    const runtime::net::TlsFiles files{.certificate_file = from.option("certificate_file"),
+                                       .key_file = from.option("key_file"),
+                                       .ca_file = from.option("ca_file"),
+                                       .verify = runtime::parse_switch(from.option("verify")).value_or(true)};
+    return knock_without_secrets(url, files, patience);
+  }
+  FLEXI_TRY(auto opened, open_source(url));
+  return opened.source->probe();
+}
+
+Found look_at_destination(const std::string& url, const Settings& settings, milliseconds patience) {
+  FLEXI_TRY(auto destination, check_destination(url));
+  if (destination) return destination->probe();
+  FLEXI_TRY(const auto service, Endpoint::parse(url));
+  const auto scheme = core::scheme_of(service.scheme + "://");
+  return knock_without_secrets(url, scheme && scheme->secure ? settings.tls_called(scheme->via) : runtime::net::TlsFiles(), patience);
+}
+
 }  // namespace
 
-std::vector<Tried> try_endpoints(const services::broker::CustomActions& actions, milliseconds patience) {
+std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience) {
   const auto until = std::chrono::steady_clock::now() + patience;
   std::vector<Tried> all;
   std::vector<std::future<Found>> answers;
@@ -74,14 +83,16 @@ std::vector<Tried> try_endpoints(const services::broker::CustomActions& actions,
       std::thread(std::move(task)).detach();
     }
   };
-  const auto to_destination = [patience](const std::string& url) { return look_at_destination(url, patience); };
-  for (auto& [name, action] : actions) {
-    begin("actions." + name + ".from", action.from, look_at_source);
+  const auto to_destination = [&settings, patience](const std::string& url) { return look_at_destination(url, settings, patience); };
+  for (auto& [name, action] : settings.actions) {
+    begin("actions." + name + ".from", action.from, [patience](const std::string& url) { return look_at_source(url, patience); });
     begin("actions." + name + ".to", action.to, to_destination);
     begin("actions." + name + ".url", runtime::unnamed_addresses(action.url), to_destination);
   }
   for (std::size_t i = 0; i < all.size(); ++i)
     if (answers[i].wait_until(until) == std::future_status::ready) all[i].found = answers[i].get();
+  for (auto& tried : all)
+    if (!tried.found) tried.found = drivers::explain_certificate_error(tried.name, tried.found.error());
   return all;
 }
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/config/settings.hpp"
 #include "core/result.hpp"
-#include "services/broker/custom_action_options.hpp"
 
 namespace flexi::apps {
 
@@ -18,7 +18,7 @@ struct Tried {
 };
 
 /// Tries every source, destination and service of the actions, all at once.
-/// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is to end soon
-std::vector<Tried> try_endpoints(const services::broker::CustomActions& actions, std::chrono::milliseconds patience);
+/// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is to end soon, before `settings` does
+std::vector<Tried> try_endpoints(const Settings& settings, std::chrono::milliseconds patience);
 
 }  // namespace flexi::apps

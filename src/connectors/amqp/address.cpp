@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/amqp/address.hpp"
 
+#include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "drivers/endpoint/endpoint_tls.hpp"
@@ -12,7 +14,11 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
   Address address{.name = endpoint.name};
   const bool secure = endpoint.scheme == "amqps";
   drivers::EndpointTls tls;
-  FLEXI_TRY(endpoint.read_options([&](runtime::OptionVisitor& v) {
+  // These tune other clients' connections. Source: RabbitMQ, "URI Query Parameters"
+  static constexpr std::string_view kIgnored[] = {"heartbeat", "connection_timeout", "channel_max", "frame_max"};
+  auto own = endpoint;
+  std::erase_if(own.options, [](const auto& option) { return std::ranges::count(kIgnored, option.first) > 0; });
+  FLEXI_TRY(own.read_options([&](runtime::OptionVisitor& v) {
     describe(v, address);
     tls.describe(v);
   }));

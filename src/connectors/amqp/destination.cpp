@@ -17,6 +17,7 @@
 #include "connectors/amqp/blocking_channel.hpp"
 #include "connectors/amqp/confirms.hpp"
 #include "connectors/amqp/properties.hpp"
+#include "core/destination_traits.hpp"
 #include "drivers/amqp/refusals.hpp"
 #include "runtime/policies/backoff.hpp"
 
@@ -43,7 +44,7 @@ core::Error maybe_sent(core::Error error) {
   return error;
 }
 
-class ExchangeDestination final : public core::Destination {
+class ExchangeDestination final : public core::Destination, public core::IdleResources {
  public:
   ExchangeDestination(Address address, std::size_t max_in_flight)
       : address_(std::move(address)), max_in_flight_(max_in_flight), channel_(address_, confirms_) {}
@@ -70,6 +71,10 @@ class ExchangeDestination final : public core::Destination {
       if (!over) return maybe_sent(not_confirming());
       FLEXI_TRY(end_round());
     }
+  }
+
+  void release() override {
+    if (confirms_.size() == 0) channel_.close();
   }
 
  private:

@@ -17,6 +17,8 @@
 #include "connectors/amqp/blocking_channel.hpp"
 #include "connectors/amqp/properties.hpp"
 #include "connectors/amqp/stream_position.hpp"
+#include "core/destination.hpp"
+#include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::amqp {
 
@@ -221,7 +223,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
   BlockingChannel channel_;  ///< last, because closing it calls back
 };
 
-class QueueSource final : public core::Source {
+class QueueSource final : public core::Source, public drivers::QueueReader {
  public:
   QueueSource(Address address, SourceOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
@@ -237,6 +239,21 @@ class QueueSource final : public core::Source {
   }
   bool redelivers() const override { return true; }
   Result<std::string> probe() override { return BlockingChannel::probe(address_); }
+
+  /// A stream that is read from its end cannot. Other queues refuse this consumer, and a stream loses nothing to it.
+  Result<bool> can_start_later() override {
+    if (options_.begin != "latest") return true;
+    drivers::amqp::ChannelUser ignored;
+    BlockingChannel channel(address_, ignored);
+    const auto in_time = [deadline = Clock::now() + core::Destination::kTimeout] { return Clock::now() < deadline; };
+    FLEXI_TRY(channel.open(in_time));
+    amqp_basic_qos_t qos{.prefetch_count = 1};
+    FLEXI_TRY(channel.call(AMQP_BASIC_QOS_METHOD, &qos, in_time));
+    amqp_table_entry_t offset{.key = bytes_of(kStreamOffset), .value = {.kind = AMQP_FIELD_KIND_UTF8, .value = {.bytes = bytes_of("next")}}};
+    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .consumer_tag = bytes_of(kConsumerTag), .arguments = {1, &offset}};
+    FLEXI_TRY(const auto reply, channel.call(AMQP_BASIC_CONSUME_METHOD, &request, in_time));
+    return reply.refused();
+  }
 
  private:
   const Address address_;

@@ -12,6 +12,7 @@ using core::Result;
 
 const Connector kConnector{.schemes = {"cron"},
                            .source = make_source,
+                           .warning = [](const drivers::Endpoint& from) { return from.option("zone").empty() ? local_zone_warning() : std::string(); },
                            .can_peek = true,
                            .summary = "A message at each time of a schedule",
                            .example = "cron:0 7 * * 1-5",

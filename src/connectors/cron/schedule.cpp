@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
+#include <ctime>
 #include <span>
 #include <vector>
 
@@ -84,10 +86,47 @@ Result<void> read_field(const Field& field, std::string_view text, std::bitset<s
 std::int64_t minute_of(cctz::civil_minute minute) { return minute - cctz::civil_minute(); }
 std::int64_t day_of(std::int64_t minute) { return (minute >= 0 ? minute : minute - kMinutesOfDay + 1) / kMinutesOfDay; }
 
+/// TZ, if it is set and names no zone file. cctz would then use UTC.
+std::string unlisted_zone() {
+  const char* variable = std::getenv("TZ");
+  const std::string name = variable ? variable + (*variable == ':' ? 1 : 0) : "";
+  cctz::time_zone zone;
+  return name.empty() || name == "localtime" || cctz::load_time_zone(name, &zone) ? "" : name;
+}
+
+std::chrono::seconds local_offset(std::chrono::sys_seconds at) {
+  const std::time_t time = at.time_since_epoch().count();
+  std::tm fields{};
+  ::localtime_r(&time, &fields);
+  return std::chrono::seconds(fields.tm_gmtoff);
+}
+
 }  // namespace
+
+std::string local_zone_warning() {
+  const auto name = unlisted_zone();
+  const bool is_rule = name.find_first_of("0123456789") < name.find('/');
+  if (name.empty() || is_rule) return {};
+  return "runs in UTC, because the time zone TZ=" + name + " is unknown: write it like Europe/Berlin, and check that the package tzdata is installed";
+}
 
 struct Schedule::Zone {
   cctz::time_zone zone;
+  bool is_rule = false;  ///< TZ is a POSIX rule, such as CST-8, which only the C library reads
+
+  cctz::time_zone at(std::chrono::sys_seconds time) const { return is_rule ? cctz::fixed_time_zone(local_offset(time)) : zone; }
+
+  /// When the clock first shows this minute, or skips it.
+  std::chrono::sys_seconds reaches(std::int64_t minute) const {
+    if (!is_rule) {
+      const auto found = zone.lookup(cctz::civil_second(cctz::civil_minute() + minute));
+      return found.kind == cctz::time_zone::civil_lookup::SKIPPED ? found.trans : found.pre;
+    }
+    const std::chrono::sys_seconds shown{std::chrono::minutes(minute)};
+    auto time = shown - std::max(local_offset(shown - std::chrono::days(1)), local_offset(shown + std::chrono::days(1)));
+    while (time + local_offset(time) < shown) time += std::chrono::minutes(1);
+    return time;
+  }
 };
 
 Schedule::Schedule() : zone_(std::make_unique<Zone>()) {}
@@ -96,7 +135,7 @@ Schedule::Schedule(Schedule&&) noexcept = default;
 
 Result<Schedule> Schedule::parse(std::string_view text, const std::string& zone) {
   Schedule schedule;
-  if (zone.empty()) schedule.zone_->zone = cctz::local_time_zone();
+  if (zone.empty()) *schedule.zone_ = {.zone = cctz::local_time_zone(), .is_rule = !unlisted_zone().empty()};
   else if (!cctz::load_time_zone(zone, &schedule.zone_->zone))
     return core::invalid_argument("the time zone \"" + zone + "\" is unknown: write it like Europe/Berlin, and check that the package tzdata is installed");
   text = runtime::trimmed(text);
@@ -147,12 +186,11 @@ std::optional<std::int64_t> Schedule::next_minute(std::int64_t after) const {
 }
 
 Planned Schedule::moment(std::chrono::sys_seconds at) const {
-  return {at, minute_of(cctz::civil_minute(cctz::convert(at, zone_->zone))), cctz::format("%Y-%m-%dT%H:%M:%S%Ez", at, zone_->zone)};
+  return {at, minute_of(cctz::civil_minute(cctz::convert(at, zone_->at(at)))), cctz::format("%Y-%m-%dT%H:%M:%S%Ez", at, zone_->at(at))};
 }
 
 Planned Schedule::planned(std::int64_t minute) const {
-  const auto found = zone_->zone.lookup(cctz::civil_second(cctz::civil_minute() + minute));
-  auto planned = moment(std::chrono::time_point_cast<std::chrono::seconds>(found.kind == cctz::time_zone::civil_lookup::SKIPPED ? found.trans : found.pre));
+  auto planned = moment(zone_->reaches(minute));
   planned.minute = minute;
   return planned;
 }
@@ -166,7 +204,7 @@ std::optional<Planned> Schedule::next(const Planned& after) const {
   // The clock alone counts: it is walked along, with what it skips and repeats. It is changed by quarters of an hour.
   const auto end = after.at + std::chrono::days(kMostDays);
   for (auto at = std::chrono::floor<std::chrono::minutes>(after.at) + std::chrono::minutes(1); at < end;) {
-    const auto minute = minute_of(cctz::civil_minute(cctz::convert(at, zone_->zone)));
+    const auto minute = minute_of(cctz::civil_minute(cctz::convert(at, zone_->at(at))));
     if (has_minute(minute)) return moment(at);
     at += std::chrono::minutes(has_day(day_of(minute)) ? 1 : 15 - minute % 15);
   }

@@ -53,4 +53,7 @@ class Schedule {
   bool any_day_ = false;   ///< a star for one of the two kinds of days: both must fit, else one will do
 };
 
+/// Empty unless TZ is neither a zone's name nor a POSIX rule.
+std::string local_zone_warning();
+
 }  // namespace flexi::connectors::cron

@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <ctime>
+
 #include "core/timestamp.hpp"
 
 namespace flexi::connectors::cron {
@@ -35,6 +38,16 @@ TEST(Schedule, KnowsItsFields) {
     EXPECT_EQ(times(sunday, "2026-12-21T00:00:00Z", 1, "UTC"), (Times{"2026-12-27T00:00:00+00:00"})) << sunday;
   EXPECT_EQ(times("0 0 * * sat-sun", "2026-12-21T00:00:00Z", 3, "UTC"),
             (Times{"2026-12-26T00:00:00+00:00", "2026-12-27T00:00:00+00:00", "2027-01-02T00:00:00+00:00"}));
+}
+
+TEST(Schedule, APosixRuleInTzEqualsItsZone) {
+  ::setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+  ::tzset();
+  for (const auto* schedule : {"0,10,40 1-3 * * *", "30 * * * *"})
+    for (const auto* after : {"2026-03-28T20:00:00Z", "2026-10-24T20:00:00Z"}) EXPECT_EQ(times(schedule, after, 20, ""), times(schedule, after, 20));
+  EXPECT_EQ(local_zone_warning(), "");
+  ::unsetenv("TZ");
+  ::tzset();
 }
 
 TEST(Schedule, TimesThatClocksSkipComeWhenTheyHave) {

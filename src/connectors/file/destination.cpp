@@ -13,10 +13,12 @@
 
 #include "connectors/file/byte_input.hpp"
 #include "connectors/file/file.hpp"
+#include "connectors/file/folder_store.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/stream_writer.hpp"
 #include "connectors/file/templated_destination.hpp"
 #include "connectors/file/write_options.hpp"
+#include "formats/sqlite_header.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
 #include "runtime/text/text_file.hpp"
@@ -95,10 +97,16 @@ class FileDestination final : public core::Destination {
     ends_ = std::vector<Prefix>();
   }
 
+  Result<void> refuse_database(const OpenFile& file) const {
+    if (bytes_at(file, 0, formats::kSqliteHeader.size()) == formats::kSqliteHeader) return core::unavailable(name_ + " " + formats::kIsSqliteDatabase);
+    return core::ok();
+  }
+
   /// A file with a journal may end in an interrupted batch, which only a delivery can repair.
   Result<void> check_foreign_content() const {
     const auto status = status_of(path_);
-    if (!status || !status->is_regular || status->size == 0 || status_of(journal_path(path_))) return core::ok();
+    if (!status || !status->is_regular || status->size == 0) return core::ok();
+    if (status_of(journal_path(path_))) return refuse_database(open_to_read(path_));
     FileDestination trial(path_, name_, options_, encoder_);
     FLEXI_TRY(trial.open());
     FLEXI_TRY(trial.read_head());
@@ -119,6 +127,7 @@ class FileDestination final : public core::Destination {
       stream_.emplace(std::move(file), name_, encoder_);
       return core::ok();
     }
+    FLEXI_TRY(refuse_database(file));
     if (status.st_size == 0 && !runtime::sync_folder(folder())) return failure();
     file_ = std::move(file);
     identity_ = identity_of(file_);
@@ -286,6 +295,7 @@ class FileDestination final : public core::Destination {
 }  // namespace
 
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  if (writes_containers(to)) return make_container_destination(to);
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (to.path.empty() || !to.hosts.empty()) return to.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");

@@ -6,7 +6,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "connectors/file/path_pattern.hpp"
+#include "drivers/endpoint/path_pattern.hpp"
 #include "formats/file_format.hpp"
 
 namespace flexi::connectors::file {
@@ -34,7 +34,7 @@ std::vector<ListedFile> regular_files(std::vector<std::string> paths, std::strin
   std::vector<ListedFile> files;
   for (auto& path : paths)
     if (auto status = status_of(path); status && status->is_regular) files.push_back({std::move(path), std::move(*status)});
-    else if (!status && problem) note_unreadable(path, errno, *problem);
+    else if (!status && problem) drivers::note_unreadable(path, errno, *problem);
   return files;
 }
 
@@ -62,12 +62,12 @@ core::Result<std::vector<ListedFile>> list_readable_files(const std::string& pat
   const int reason = errno;
   if (status && !status->is_folder) return std::vector<ListedFile>{{path, *status}};
   if (!status && path.find_first_of("*?[") == path.npos) {
-    note_unreadable(path, reason, problem);
+    drivers::note_unreadable(path, reason, problem);
     return core::not_found(std::string("can't be read: ") + std::strerror(reason));
   }
   std::error_code error;
-  auto paths = status ? entries_of(path, error) : expand_pattern(path, problem);
-  if (error) note_unreadable(path, error.value(), problem);
+  auto paths = status ? entries_of(path, error) : drivers::expand_pattern(path, problem);
+  if (error) drivers::note_unreadable(path, error.value(), problem);
   if (error) return core::not_found("can't be read: " + error.message());
   if (status) std::erase_if(paths, [](auto& each) { return file_name_of(each).starts_with('.'); });
   std::ranges::sort(paths, [](auto& a, auto& b) { return ::strverscmp(a.c_str(), b.c_str()) < 0; });
@@ -81,7 +81,7 @@ bool would_read(const std::string& path, const std::string& file) {
   const auto source = real_path(path), target = real_path(file);
   if (!names_several(path)) return source == target || fs::equivalent(path, file, ignored);
   if (fs::is_directory(path, ignored)) return fs::equivalent(path, fs::path(target).parent_path(), ignored) && !file_name_of(target).starts_with('.');
-  return matches_pattern(source, target);
+  return drivers::matches_pattern(source, target);
 }
 
 std::string absolute_path(const std::string& path) {

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "connectors/file/file_reading.hpp"
+#include "connectors/file/read_container.hpp"
 #include "connectors/file/tracked_files.hpp"
 #include "core/source_hop.hpp"
 
@@ -85,7 +86,7 @@ class FilesReader {
       busy |= file.displaced_at.has_value() && intake_.sleep(kClockTick);
       if (!file.status || file.mark.identity.empty()) continue;
       if (is_read(file)) continue;
-      const auto result = options_.follow ? follow(file) : read_to_end(file);
+      const auto result = read(file);
       if (result) busy |= result.value();
       else refuse(file, result.error());
       if (result) file.failure.clear();
@@ -165,14 +166,49 @@ class FilesReader {
     return core::ok();
   }
 
+  /// Its extension decides the format.
+  static std::string name_of(const TrackedFile& file) { return file.mark.rotated ? file.mark.name : shown_path(file); }
+
+  RecordReader::Context context_of(const TrackedFile& file) {
+    const auto path = name_of(file);
+    return {.intake = intake_,
+            .options = options_,
+            .path = path,
+            .partition = file.mark.file + " " + std::to_string(file.mark.begun),
+            .names_file = files_.names_several() || !core::fits_source_hop(path),
+            .push = [this] { return push(); },
+            .origin_file = origin_of(path)};
+  }
+
+  /// @return whether there may be more at once
+  Result<bool> read(TrackedFile& file) {
+    FLEXI_TRY(open(file));
+    const bool is_text = file.reader && file.current_mark().position.offset > 0;
+    if (const auto* format = is_text ? nullptr : container_of(options_, name_of(file), file.file)) return read_whole(file, *format);
+    return options_.follow ? follow(file) : read_to_end(file);
+  }
+
+  Result<bool> read_whole(TrackedFile& file, const formats::ContainerFormat& format) {
+    file.close_reader();
+    const bool is_marker = file.status->size == 0 && files_.names_several() && !formats::container_format("auto", name_of(file));  // such as _SUCCESS
+    const bool may_wait = options_.follow && !intake_.is_draining();
+    if (is_marker || (may_wait && has_writer(file.file) == true)) return false;
+    const auto idle = idle_time(*file.status);
+    intake_.report_progress(static_cast<std::uint64_t>(done_), static_cast<std::uint64_t>(total_));
+    const auto unchanged = read_container(format, file.file, context_of(file), file.mark.position);
+    if (!unchanged) return may_wait && std::chrono::abs(idle) < kFileStallTime ? false : unchanged;  // it may still be arriving
+    if (!unchanged.value()) {
+      if (options_.follow || files_.has_rotated_copy(file)) return displace(file);
+      files_.restart(file);
+      return read_whole(file, format);
+    }
+    if (file.mark.rotated || idle > kClockTick) file.mark.stamp = file.status->stamp();
+    return false;
+  }
+
   /// @return false if the content has changed
   Result<bool> open_reader(TrackedFile& file) {
-    FLEXI_TRY(open(file));
-    const auto path = file.mark.rotated ? file.mark.name : shown_path(file);  // its extension decides the format
-    const bool names_file = files_.names_several() || !core::fits_source_hop(path);
-    auto reader =
-        std::make_unique<RecordReader>(file.file, RecordReader::Context{intake_, options_, path, file.mark.file + " " + std::to_string(file.mark.begun),
-                                                                        names_file, [this] { return push(); }, origin_of(path)});
+    auto reader = std::make_unique<RecordReader>(file.file, context_of(file));
     FLEXI_TRY(const bool unchanged, reader->resume(file.mark.position));
     if (unchanged) file.reader = std::move(reader);
     return unchanged;

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "connectors/file/file_reading.hpp"
+#include "connectors/file/read_container.hpp"
 #include "connectors/file/record_reader.hpp"
 
 namespace flexi::connectors::file {
@@ -43,7 +44,22 @@ Result<void> read_stream(const std::string& path, const ReadOptions& options, co
   // With the default of 64 KiB, a pipe runs empty so often that batches stay small.
   ::fcntl(stream.fd(), F_SETPIPE_SZ, kPipeBytes);
   intake.report_connected();
-  RecordReader reader(stream, {intake, options, path, "", false, [&intake] { return intake.push(); }, path == "-" ? "" : path});
+  const RecordReader::Context context{
+      .intake = intake,
+      .options = options,
+      .path = path,
+      .partition = "",
+      .names_file = false,
+      .push = [&intake] { return intake.push(); },
+      .origin_file = path == "-" ? "" : path};
+  if (const auto* format = container_of(options, path, stream)) {
+    Position position;
+    const auto read = read_container(*format, stream, context, position);
+    intake.push();
+    if (read || intake.stopping()) return core::ok();
+    return read.error();
+  }
+  RecordReader reader(stream, context);
   auto result = read_until_closed(reader, stream, options.follow && path != "-", intake);
   intake.push();
   return result;

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 
+#include "connectors/file/checkpoint.hpp"
 #include "connectors/file/file.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/file_reading.hpp"
+#include "core/checkpoint_lineage.hpp"
+#include "formats/container_formats.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -16,7 +21,7 @@ using formats::ReadOptions;
 
 namespace {
 
-class FileSource final : public core::Source {
+class FileSource final : public core::Source, public core::CheckpointLineage {
  public:
   FileSource(std::string path, std::string name, ReadOptions options) : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)) {}
 
@@ -27,6 +32,12 @@ class FileSource final : public core::Source {
       if (!intake.sleep(std::chrono::milliseconds(100))) return core::ok();  // it may turn out to be a pipe
     }
     return is_stream(path_) ? read_stream(path_, options_, intake) : read_files(path_, options_, intake);
+  }
+
+  std::optional<bool> is_same_data(const std::string& one, const std::string& other) const override {
+    std::set<std::string> files;
+    for (const auto& mark : Checkpoint::decode(one).marks) files.insert(mark.file);
+    return std::ranges::any_of(Checkpoint::decode(other).marks, [&files](const Mark& mark) { return files.contains(mark.file); });
   }
 
   bool redelivers() const override { return false; }
@@ -53,6 +64,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (from.path.empty() || !from.hosts.empty()) return from.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
   if (const auto checked = options.check(); !checked) return from.wrong(checked.error().message);
+  if (const auto* container = formats::container_format(options.format, from.path))
+    if (const auto installed = container->check_installed(); !installed) return from.wrong(installed.error().message);
   return std::unique_ptr<core::Source>(std::make_unique<FileSource>(runtime::expand_home(from.path), from.name, std::move(options)));
 }
 

@@ -2,19 +2,17 @@
 // Writes each record to the file that a template gives. Each file has its own journal, so it can be closed after any batch.
 #include "connectors/file/templated_destination.hpp"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <mutex>
 
 #include "connectors/file/file_names.hpp"
-#include "runtime/folder_sync.hpp"
+#include "connectors/file/folder_store.hpp"
+#include "connectors/file/target_folders.hpp"
+#include "drivers/endpoint/path_pattern.hpp"
+#include "formats/container_formats.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -26,6 +24,7 @@ namespace {
 constexpr std::size_t kMaxOpenTargets = 32;
 constexpr std::size_t kConcurrentTargets = 16;  ///< concurrent syncs share the file system's commits
 constexpr std::size_t kMaxTargetNameBytes = 230;  ///< leaves room for the suffixes of the journal and of rotation
+constexpr std::size_t kMaxPartNameBytes = 190;    ///< and for that of a further binary file
 constexpr std::chrono::seconds kLastTargetStart{3};
 
 /// "out/" of "out/eu-{{ … }}.jsonl"
@@ -49,21 +48,13 @@ class TemplatedDestination final : public core::Destination {
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
 
-  Result<std::string> probe() override {
-    for (std::filesystem::path folder = absolute_path(folder_); ::access((folder / ".").c_str(), W_OK) != 0; folder = folder.parent_path())
-      if (errno != ENOENT || !folder.has_relative_path()) return folder_failure(folder);
-    return "as files below " + folder_;
-  }
+  Result<std::string> probe() override { return probe_folder(folder_); }
 
  private:
   struct Target {
     std::unique_ptr<core::Destination> file;
     std::uint64_t last_delivery = 0;
   };
-
-  static core::Error folder_failure(const std::string& folder) {
-    return core::unavailable("the folder " + folder + " can't be written: " + std::strerror(errno));
-  }
 
   Result<void> write(const std::string& target, const core::Delivery& part) {
     auto opened = take(target);
@@ -85,7 +76,7 @@ class TemplatedDestination final : public core::Destination {
   Result<std::unique_ptr<core::Destination>> take(const std::string& target) {
     const std::lock_guard lock(mutex_);  // also keeps others out of a new folder until it is synced
     const auto path = folder_ + target.substr(prefix_bytes_);
-    FLEXI_TRY(const bool exists, check_path(path));
+    FLEXI_TRY(const bool exists, check_target_path(path, folder_.size()));
     FLEXI_TRY(exists ? core::ok() : create_folders(path));
     if (auto node = open_.extract(target)) return std::move(node.mapped().file);
     return make_target_file(path, options_, rotations_);
@@ -96,30 +87,6 @@ class TemplatedDestination final : public core::Destination {
     const std::lock_guard lock(mutex_);
     open_.emplace(target, Target{.file = std::move(file), .last_delivery = delivery_number_ - 1});
     if (open_.size() > kMaxOpenTargets) open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
-  }
-
-  /// A symbolic link could lead out of the folder, or to another value's file. @return whether the file exists
-  Result<bool> check_path(const std::string& path) const {
-    for (auto end = folder_.size(); end != path.npos;) {
-      end = path.find('/', end + 1);
-      const auto part = path.substr(0, end);
-      struct stat status {};
-      if (::lstat(part.c_str(), &status) != 0) return false;
-      if (S_ISLNK(status.st_mode)) return core::invalid_argument(part + " is a symbolic link, which a template does not follow");
-      if (end == path.npos ? !S_ISREG(status.st_mode) : !S_ISDIR(status.st_mode))
-        return core::invalid_argument(part + " exists, but is not a " + (end == path.npos ? "regular file" : "folder") + ": move it, and replay the message");
-    }
-    return true;
-  }
-
-  static Result<void> create_folders(const std::string& path) {
-    for (auto end = path.find('/', 1); end != path.npos; end = path.find('/', end + 1)) {
-      const std::filesystem::path folder = path.substr(0, end);
-      if (!status_of(folder.string()) && ::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) return folder_failure(folder);
-      // An empty folder is new, or its creator may have been killed before this sync.
-      if (std::error_code ignored; std::filesystem::is_empty(folder, ignored) && !runtime::sync_folder(folder.parent_path())) return folder_failure(folder);
-    }
-    return core::ok();
   }
 
   const std::size_t prefix_bytes_;  ///< of each target, which `folder_` replaces
@@ -133,13 +100,15 @@ class TemplatedDestination final : public core::Destination {
 };
 
 Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern) {
+  const auto folder = fixed_folder_of(pattern);
+  if (("/" + to.path.substr(folder.size())).find("/.") != std::string::npos)
+    return to.wrong("has a name that starts with a dot, which is allowed only in the folders before the first expression");
+  if (part_suffix(to).starts_with('/')) return to.wrong("must end with a slash, or with a file's extension");
+  if (writes_containers(to)) return make_container_destination(to, folder);
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (!to.hosts.empty() || to.path.ends_with('/')) return to.wrong("names no file: write file:out/{{ $.country }}.jsonl");
   if (const auto encoder = options.make_encoder(to.path); !encoder) return to.wrong(encoder.error().message);
-  const auto folder = fixed_folder_of(pattern);
-  if (("/" + to.path.substr(folder.size())).find("/.") != std::string::npos)
-    return to.wrong("has a name that starts with a dot, which is allowed only in the folders before the first expression");
   if ((options.daily || options.max_bytes > 0) && pattern.literals.back().find_first_not_of("0123456789.-") == std::string::npos)
     return to.wrong("could rotate a file to the name of another value: end the path with an extension");
   return std::unique_ptr<core::Destination>(std::make_unique<TemplatedDestination>(folder, std::move(options)));
@@ -148,12 +117,20 @@ Result<std::unique_ptr<core::Destination>> make_templated_destination(const driv
 std::string target_path_problem(std::string_view path) {
   for (std::size_t begin = 0, end = 0; end < path.size(); begin = end + 1) {
     end = std::min(path.find('/', begin), path.size());
-    if (end - begin > kMaxTargetNameBytes) return "has a name of more than " + std::to_string(kMaxTargetNameBytes) + " bytes";
+    const auto limit =
+        end == path.size() && end - begin > kMaxPartNameBytes && formats::container_format("auto", path) ? kMaxPartNameBytes : kMaxTargetNameBytes;
+    if (end - begin > limit) return "has a name of more than " + std::to_string(limit) + " bytes";
   }
   return {};
 }
 
 bool reads_targets(const drivers::Endpoint& from, const drivers::TargetPattern& pattern) {
+  if (pattern.literals.back().ends_with('/'))
+    return std::ranges::any_of(formats::container_formats(), [&](const auto* format) {
+      auto parts = pattern;
+      parts.literals.push_back("." + std::string(format->name));
+      return reads_targets(from, parts);
+    });
   const auto path = runtime::expand_home(from.path), folder = fixed_folder_of(pattern);
   if (is_stream(path)) return false;
   auto targets = pattern;
@@ -162,11 +139,7 @@ bool reads_targets(const drivers::Endpoint& from, const drivers::TargetPattern& 
   const auto status = status_of(path);
   if (status ? status->is_folder : path.ends_with('/')) glob = std::filesystem::path(glob) / "*";
   if (targets.overlaps(glob, '/')) return true;
-  // Both replacements can only match more.
-  for (auto at = glob.find("**/"); at != glob.npos; at = glob.find("**/")) glob.erase(at + 2, 1);
-  for (auto at = glob.find('['); at != glob.npos && glob.find(']', at + 2) != glob.npos; at = glob.find('['))
-    glob.replace(at, glob.find(']', at + 2) + 1 - at, "?");
-  return targets.overlaps(glob, '/');
+  return targets.overlaps(drivers::widened_pattern(glob), '/');
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 find_path(RDKAFKA_INCLUDE_DIR librdkafka/rdkafka.h REQUIRED)
 flexi_library(flexi_connector_kafka
   SOURCES address.cpp client.cpp consumer.cpp destination.cpp group_offsets.cpp id_scanner.cpp kafka.cpp producer.cpp recovery.cpp source.cpp
-          templated_destination.cpp topic_writer.cpp
-  LINKS flexi_endpoint)
+          templated_destination.cpp topic_writer.cpp avro_records.cpp record_format.cpp
+  LINKS flexi_endpoint flexi_avro)
 target_include_directories(flexi_connector_kafka SYSTEM PRIVATE ${RDKAFKA_INCLUDE_DIR})
 flexi_test(kafka_test SOURCES kafka_test.cpp LINKS flexi_connector_kafka)

@@ -4,10 +4,14 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <future>
+#include <set>
 #include <thread>
 #include <utility>
+
+#include "drivers/endpoint/suggestion.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -19,11 +23,22 @@ constexpr std::chrono::milliseconds kMetadataTimeout{500}, kTopicCreation{1'500}
 constexpr int kVersionWithScramFix = 0x02060100;
 
 /// Unsent data is dropped when the socket closes, so it cannot arrive after the recovery scan of the next producer.
-int open_resetting_socket(int domain, int type, int protocol, void*) {
+int open_resetting_socket(int domain, int type, int protocol) {
   const int fd = ::socket(domain, type | SOCK_CLOEXEC, protocol);
   const linger reset{.l_onoff = 1, .l_linger = 0};
   if (fd >= 0) ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
   return fd;
+}
+
+std::string suggest_topic(rd_kafka_t* handle, const std::string& typed) {
+  const struct rd_kafka_metadata* metadata = nullptr;
+  rd_kafka_metadata(handle, 1, nullptr, &metadata, static_cast<int>(kMetadataTimeout.count()));
+  if (!metadata) return {};
+  std::set<std::string> names;
+  for (int i = 0; i < metadata->topic_cnt; ++i)
+    if (!metadata->topics[i].err) names.emplace(metadata->topics[i].topic);
+  rd_kafka_metadata_destroy(metadata);
+  return drivers::suggestion(typed, std::move(names));
 }
 
 }  // namespace
@@ -37,6 +52,12 @@ struct Client::Events {
   Callbacks callbacks;
   bool disconnected = false, login_refused = false;
   std::string last_reason;
+  std::atomic<std::size_t> sockets = 0;
+
+  static int on_socket(int domain, int type, int protocol, void* opaque) {
+    ++static_cast<Events*>(opaque)->sockets;
+    return open_resetting_socket(domain, type, protocol);
+  }
 
   static void on_error(rd_kafka_t*, int code, const char* reason, void* opaque) {
     auto& self = *static_cast<Events*>(opaque);
@@ -71,15 +92,25 @@ Client::~Client() {
     rd_kafka_destroy(handle);
   });
   const auto closed = close.get_future();
-  std::thread closer(std::move(close));
-  if (closed.wait_for(kCloseTimeout) == std::future_status::ready) closer.join();
-  else closer.detach();
+  const auto shared = std::make_shared<std::packaged_task<void()>>(std::move(close));
+  try {
+    std::thread closer([shared] { (*shared)(); });
+    if (closed.wait_for(kCloseTimeout) == std::future_status::ready) closer.join();
+    else closer.detach();
+  } catch (const std::system_error&) {
+    (*shared)();  // the system allows no more threads
+  }
 }
 
-Result<std::string> Client::probe(const Address& address) {
+Result<std::string> Client::probe(const Address& address, rd_kafka_type_t type) {
   Client client(address);
-  FLEXI_TRY(client.open(RD_KAFKA_CONSUMER, {}));
-  FLEXI_TRY(const auto count, client.partition_count(Clock::now() + kProbeTimeout));
+  FLEXI_TRY(client.open(type, {}));
+  const auto deadline = Clock::now() + kProbeTimeout;
+  auto found = client.partition_count(Clock::now() + kTopicCreation);
+  // Waiting longer does not help with a certificate.
+  if (!found && found.error().kind == core::ErrorKind::unavailable && found.error().detail.find("certificate") == std::string::npos)
+    found = client.partition_count(deadline);
+  FLEXI_TRY(const auto count, std::move(found));
   return std::to_string(count) + (count == 1 ? " partition" : " partitions");
 }
 
@@ -88,7 +119,7 @@ Result<void> Client::open(rd_kafka_type_t type, Callbacks callbacks) {
   rd_kafka_conf_set_opaque(conf.get(), events_.get());
   rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});  // failures also reach on_error
   rd_kafka_conf_set_error_cb(conf.get(), Events::on_error);
-  if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_socket_cb(conf.get(), open_resetting_socket);
+  if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_socket_cb(conf.get(), Events::on_socket);
   if (callbacks.delivered) rd_kafka_conf_set_dr_msg_cb(conf.get(), Events::on_delivery);
   if (callbacks.rebalanced) rd_kafka_conf_set_rebalance_cb(conf.get(), Events::on_rebalance);
   events_->callbacks = std::move(callbacks);
@@ -137,7 +168,10 @@ Result<std::int32_t> Client::partition_count(Clock::time_point deadline) {
     auto error = error_of(code);
     const bool missing = error.kind == core::ErrorKind::not_found;
     if (!missing && error.kind != core::ErrorKind::unavailable) return error;
-    if (Clock::now() >= (missing ? creation_deadline : deadline)) return error;
+    if (Clock::now() >= (missing ? creation_deadline : deadline)) {
+      if (missing) error.message += suggest_topic(handle_, address_.topic);
+      return error;
+    }
     rd_kafka_poll(handle_, 50);
   }
 }
@@ -149,6 +183,8 @@ Result<Offsets> Client::offsets_at(Offsets partitions, std::int64_t time, Clock:
   if (auto code = rd_kafka_offsets_for_times(handle_, list.get(), milliseconds_until(deadline))) return error_of(code);
   return offsets_of(*list);
 }
+
+std::size_t Client::connection_attempts() const { return events_->sockets; }
 
 bool Client::was_disconnected() {
   rd_kafka_poll(handle_, 0);

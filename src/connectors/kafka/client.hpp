@@ -39,8 +39,8 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  /// Source::probe(). Uses a consumer, so that no broker creates the topic.
-  static core::Result<std::string> probe(const Address& address);
+  /// Source::probe(). Only for a producer may a broker create the topic.
+  static core::Result<std::string> probe(const Address& address, rd_kafka_type_t type = RD_KAFKA_CONSUMER);
 
   core::Result<void> open(rd_kafka_type_t type, Callbacks callbacks);
   /// Later calls concern this topic. The handles of earlier ones are kept, because they hold a producer's sequence numbers.
@@ -59,6 +59,8 @@ class Client {
   core::Result<Offsets> offsets_at(Offsets partitions, std::int64_t time, Clock::time_point deadline);
   /// Whether all brokers have been unreachable at some time since the last call.
   bool was_disconnected();
+  /// Of a producer, so far.
+  std::size_t connection_attempts() const;
 
   Owned<rd_kafka_topic_partition_list_t> list_of(const Offsets& offsets) const;
   /// @return the first error of a partition, if there is one

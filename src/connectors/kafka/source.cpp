@@ -13,10 +13,12 @@
 #include <string>
 #include <utility>
 
+#include "connectors/kafka/avro_records.hpp"
 #include "connectors/kafka/consumer.hpp"
 #include "connectors/kafka/group_offsets.hpp"
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/message.hpp"
+#include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -32,8 +34,10 @@ class GroupMember {
  public:
   /// @param latest_below partitions with a lower number start at their end if the group has no offset for them; kept from run to run
   /// @param peek it reads all partitions from the group's offsets, but neither joins the group nor commits
-  GroupMember(const Address& address, core::Intake& intake, std::int32_t& latest_below, bool peek)
-      : intake_(intake), latest_below_(latest_below), peek_(peek), consumer_(address), client_(consumer_.client()), group_(client_) {}
+  GroupMember(const Address& address, const RecordFormat& format, core::Intake& intake, std::int32_t& latest_below, bool peek)
+      : intake_(intake), latest_below_(latest_below), peek_(peek), consumer_(address), client_(consumer_.client()), group_(client_) {
+    if (!format.is_plain()) avro_.emplace(format, address.topic, intake);
+  }
 
   Result<void> run() {
     FLEXI_TRY(consumer_.open({.rebalanced = [this](const auto* assigned) { on_rebalance(assigned); }}));
@@ -111,24 +115,28 @@ class GroupMember {
       for (const auto* message : messages) {
         if (message->err) {
           FLEXI_TRY(on_event(*message));
-        } else if (!add(*message)) {
-          full = true;
+          continue;
         }
+        FLEXI_TRY(const bool has_room, add(*message));
+        full |= !has_room;
+        // Decoded records may be far larger than what was fetched.
+        if (!has_room && avro_ && message != messages.back() && !intake_.stopping() && !intake_.push()) return core::ok();
       }
     }
     if (added_ + limit == end || intake_.push()) group_.stage(std::exchange(advanced_, {}), added_);
     return core::ok();
   }
 
-  bool add(const rd_kafka_message_t& message) {
+  Result<bool> add(const rd_kafka_message_t& message) {
     advance(message.partition, message.offset, message.offset + 1);
     const auto partition = std::to_string(message.partition);
     std::string dedup_key;
     if (needs_dedup_keys_) dedup_key = partition + " " + std::to_string(message.offset) + " " + std::to_string(rd_kafka_message_timestamp(&message, nullptr));
     ++added_;
-    return intake_
-        .add(record_of(message, headers_),
-             {.partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key, .topic = client_.address().topic});
+    const auto record = record_of(message, headers_);
+    const core::Origin origin{
+        .partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key, .topic = client_.address().topic};
+    return avro_ ? avro_->add(record, origin) : intake_.add(record, origin);
   }
 
   Result<void> on_event(const rd_kafka_message_t& event) {
@@ -246,24 +254,31 @@ class GroupMember {
   Clock::time_point committed_at_{};
   bool needs_dedup_keys_ = false;
   std::string headers_;
+  std::optional<AvroIntake> avro_;
 };
 
-class KafkaSource final : public core::Source {
+class KafkaSource final : public core::Source, public drivers::QueueReader {
  public:
-  KafkaSource(Address address, std::string_view begin, bool peek)
-      : address_(std::move(address)), peek_(peek), latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {}
+  KafkaSource(Address address, RecordFormat format, std::string_view begin, bool peek)
+      : address_(std::move(address)), format_(std::move(format)), peek_(peek), latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {
+  }
 
   Result<void> run(core::Intake& intake) override {
     if (intake.checkpoint() == kBegun) latest_below_ = 0;
-    auto result = GroupMember(address_, intake, latest_below_, peek_).run();
+    auto result = GroupMember(address_, format_, intake, latest_below_, peek_).run();
     if (intake.stopping()) return core::ok();
     return result;
   }
   bool redelivers() const override { return true; }
-  Result<std::string> probe() override { return Client::probe(address_); }
+  Result<std::string> probe() override {
+    FLEXI_TRY(format_.probe(address_.topic));
+    return Client::probe(address_);
+  }
+  Result<bool> can_start_later() override { return latest_below_ == 0; }
 
  private:
   const Address address_;
+  const RecordFormat format_;
   const bool peek_;
   std::int32_t latest_below_;
 };
@@ -272,15 +287,18 @@ class KafkaSource final : public core::Source {
 
 Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   std::string group = from.reader, begin = "earliest";
+  RecordFormat::Options format_options;
   FLEXI_TRY(auto address, Address::parse(from, [&](runtime::OptionVisitor& v) {
               v.field("group", group, "The consumer group: each message goes to one of its members", {.never_empty = true});
               v.field("begin", begin, "Where a group without offsets starts", {.one_of = "earliest, latest"});
+              format_options.describe(v);
             }));
+  FLEXI_TRY(auto format, RecordFormat::of(from, format_options));
   // A killed member keeps its partitions until its session expires. This is the shortest timeout that brokers allow by default.
   address = address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
   // librdkafka retries a commit for a deleted topic twice. The retries must not reach a new topic of the same name.
   address = address.with_defaults({{"retry.backoff.ms", "2"}});
-  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), begin, from.peek));
+  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), std::move(format), begin, from.peek));
 }
 
 }  // namespace flexi::connectors::kafka

@@ -14,6 +14,8 @@
 
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/topic_writer.hpp"
+#include "core/destination_traits.hpp"
+#include "drivers/endpoint/warning_reporter.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -21,7 +23,7 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kMaxOpenTopics = 256, kMaxRefusedTopics = 4'096, kMaxIdsOfOtherTopics = 800'000;
+constexpr std::size_t kMaxRefusedTopics = 4'096, kMaxIdsOfOtherTopics = 800'000;
 
 bool has_code(const core::Error& error, rd_kafka_resp_err_t code) { return error.detail.starts_with(rd_kafka_err2str(code)); }
 
@@ -30,11 +32,15 @@ bool concerns_topic(const core::Error& error) {
          has_code(error, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
 }
 
-class TemplatedDestination final : public core::Destination {
+class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::WarningReporter {
  public:
-  explicit TemplatedDestination(TopicWriter::Options options) : sample_(options.address), writer_(std::move(options)) {}
+  explicit TemplatedDestination(TopicWriter::Options options) : sample_(options.address), max_topics_(options.max_topics), writer_(std::move(options)) {}
 
+  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
+  bool suspects_record() const override { return writer_.suspects_record(); }
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override { return writer_.is_at_fault(record); }
+  void release() override { writer_.release(); }
   std::size_t max_batch_records() const override { return kMaxBatchRecords; }
 
   Result<void> resume(std::string_view checkpoint) override {
@@ -53,6 +59,7 @@ class TemplatedDestination final : public core::Destination {
   }
 
   Result<std::string> probe() override {
+    FLEXI_TRY(writer_.format().probe(""));
     if (auto probed = Client::probe(sample_); !probed && !concerns_topic(probed.error())) return probed;
     return std::string("but its topics depend on the messages, and were not checked");
   }
@@ -94,7 +101,8 @@ class TemplatedDestination final : public core::Destination {
     for (; count < records.size(); ++count) {
       const auto name = records[count].target;
       if (!topics_.contains(name) && !refusals.contains(name)) {
-        if (needed.size() == kMaxOpenTopics || (changed && Clock::now() > started + TopicWriter::kLastRoundStart)) break;
+        if (needed.size() >= max_topics_) warn_of_limit();
+        if (needed.size() >= max_topics_ || (changed && Clock::now() > started + TopicWriter::kLastRoundStart)) break;
         const auto opened = open_topic(std::string(name), needed, started + TopicWriter::kDeliveryTimeout);
         if (!opened && !is_refused(opened.error())) return opened.error();
         if (!opened) refusals.emplace(name, opened.error());
@@ -117,12 +125,17 @@ class TemplatedDestination final : public core::Destination {
       return started;
     }
     refused_.erase(name);
-    if (topics_.size() >= kMaxOpenTopics) {
+    if (topics_.size() >= max_topics_) {
       std::erase_if(topics_, [&needed](const auto& entry) { return !needed.contains(entry.first); });
       is_covered_ = true;
     }
     topics_.emplace(name, std::move(topic));
     return core::ok();
+  }
+
+  void warn_of_limit() {
+    if (const auto warn = std::exchange(warn_, {}))
+      warn(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) + " topics, which is slow: raise the option max_topics");
   }
 
   void limit_known_ids(const std::string& current) {
@@ -136,6 +149,8 @@ class TemplatedDestination final : public core::Destination {
   }
 
   const Address sample_;
+  const std::size_t max_topics_;
+  Warn warn_;
   const core::Timestamp created_at_ = std::chrono::system_clock::now();
   TopicWriter writer_;
   std::map<std::string, std::shared_ptr<Topic>, std::less<>> topics_;

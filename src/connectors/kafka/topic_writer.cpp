@@ -11,8 +11,9 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kMaxProducerTopics = 1'024;
+constexpr std::size_t kMaxClosedTopics = 1'024;
 constexpr std::chrono::seconds kRefreshInterval{30}, kRefreshTimeout{1};
+constexpr std::size_t kLowestRequestLimit = 16 << 10;  ///< a smaller request is not closed for its size
 
 bool is_too_large(rd_kafka_resp_err_t code) { return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE; }
 
@@ -22,23 +23,39 @@ bool is_consequence(rd_kafka_resp_err_t code) {
          code == RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
 }
 
+std::size_t bytes_of(std::span<const Producer::Report> reports) {
+  std::size_t bytes = 0;
+  for (const auto& report : reports) bytes += report.bytes;
+  return bytes;
+}
+
 }  // namespace
 
 Result<TopicWriter::Options> TopicWriter::Options::of(const drivers::Endpoint& to) {
   std::string compression = "none", timestamp = "source";
   bool transactions = true;
+  std::int64_t max_topics = 1'024;
+  RecordFormat::Options format_options;
   FLEXI_TRY(auto address, Address::parse(to, [&](runtime::OptionVisitor& v) {
               v.field("compression", compression, "How requests are compressed", {.one_of = "none, gzip, snappy, lz4, zstd"});
               v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source", {.one_of = "source, now"});
               v.field("transactions", transactions, "In a cluster, write in transactions where the login permits them, which fences a former owner");
+              v.field("max_topics", max_topics, "With a template, how many topics stay open; each checkpoint lists them all", {.least = 1, .most = 16'384});
+              format_options.describe(v);
             }));
+  FLEXI_TRY(auto format, RecordFormat::of(to, format_options));
   address.properties["compression.codec"] = compression;
   address.properties["isolation.level"] = "read_uncommitted";  // our records may follow another producer's open transaction
-  return Options{.address = std::move(address), .keep_event_times = timestamp == "source", .may_use_transactions = transactions};
+  return Options{.address = std::move(address),
+                 .keep_event_times = timestamp == "source",
+                 .may_use_transactions = transactions,
+                 .max_topics = static_cast<std::size_t>(max_topics),
+                 .format = std::move(format)};
 }
 
 TopicWriter::TopicWriter(Options options)
-    : address_(std::move(options.address)), keep_event_times_(options.keep_event_times), may_use_transactions_(options.may_use_transactions) {}
+    : address_(std::move(options.address)), keep_event_times_(options.keep_event_times), may_use_transactions_(options.may_use_transactions),
+      max_producer_topics_(options.max_topics + kMaxClosedTopics), encoder_(std::move(options.format)) {}
 
 void TopicWriter::set_fence(std::string_view writer) {
   if (may_use_transactions_) address_.properties["transactional.id"] = "flexiconnect-" + std::string(writer);
@@ -48,7 +65,7 @@ void TopicWriter::select(std::string topic, std::string name, std::shared_ptr<To
   address_.topic = std::move(topic);
   address_.name = std::move(name);
   topic_ = std::move(state);
-  if (producer_ && (producer_->topic_count() >= kMaxProducerTopics || !producer_->select_topic(address_))) producer_.reset();
+  if (producer_ && (producer_->topic_count() >= max_producer_topics_ || !producer_->select_topic(address_))) producer_.reset();
 }
 
 Result<void> TopicWriter::check_topic() {
@@ -65,8 +82,12 @@ Result<void> TopicWriter::start_at_end(Clock::time_point deadline) {
 }
 
 Result<void> TopicWriter::deliver(const core::Delivery& delivery, Clock::time_point started) {
+  FLEXI_TRY(finish_late_round(started + kDeliveryTimeout));
+  EncodedRecords encoded;
+  const auto encoding_started = Clock::now();
+  FLEXI_TRY(encoder_.encode(address_.topic, delivery.records, encoded));
+  started += Clock::now() - encoding_started;  // a slow registry must not use up Kafka's time
   const auto deadline = started + kDeliveryTimeout;
-  FLEXI_TRY(finish_late_round(deadline));
   if (delivery.writer.empty()) topic_->recovery.expect_repeats();
   bool checked = false;
   for (auto rest = delivery.records; !rest.empty();) {
@@ -139,12 +160,48 @@ Result<void> TopicWriter::send_round(std::span<core::Outgoing> records, Clock::t
 }
 
 Result<void> TopicWriter::finish_late_round(Clock::time_point deadline) {
+  is_round_abandoned_ = false;
   if (!producer_ || producer_->reports().empty()) return core::ok();
   round_.clear();
-  if (!producer_->wait(deadline)) return producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
+  const bool was_up = bytes_of(producer_->reports()) > kLowestRequestLimit && leaders_answer();
+  const auto attempts = producer_->client().connection_attempts();
+  if (!producer_->wait(deadline)) {
+    const bool is_cut_off = was_up && producer_->client().connection_attempts() >= attempts + 2 && leaders_answer();
+    return is_cut_off ? abandon_round() : producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
+  }
   for (const auto& report : producer_->reports())
     if (!report.error) topic_->recovery.on_late_acknowledgement(report.id);
   return end_round();
+}
+
+bool TopicWriter::leaders_answer() const {
+  auto address = address_;
+  address.properties.erase("transactional.id");
+  Producer other(address);
+  return other.open() && other.refresh(Clock::now() + kRefreshTimeout);
+}
+
+/// A broker or proxy closes the connection on a request above its limit, and librdkafka would repeat that request for ever.
+core::Error TopicWriter::abandon_round() {
+  if (const auto reports = producer_->reports(); reports.size() > 1) {
+    const auto request_bytes = std::min(producer_->client().number("batch.size"), bytes_of(reports));
+    address_.properties["batch.size"] = std::to_string(std::max(request_bytes / 2, kLowestRequestLimit));
+  }
+  producer_.reset();
+  topic_->recovery.on_unknown_outcome();
+  is_round_abandoned_ = true;
+  return core::unavailable(address_.name + " closes the connection on each attempt: see the broker's socket.request.max.bytes, and the limit of any proxy");
+}
+
+bool TopicWriter::is_at_fault(const core::Outgoing& record) {
+  const auto deadline = Clock::now() + kDeliveryTimeout;
+  core::Outgoing copy{
+      .record = record.record, .id = record.id, .by_id = record.by_id, .id_from_caller = record.id_from_caller, .accepted_at = record.accepted_at};
+  return connect(deadline) && topic_->recovery.mark_stored({&copy, 1}, *producer_, deadline) && !copy.stored;
+}
+
+void TopicWriter::release() {
+  if (producer_ && producer_->reports().empty()) producer_.reset();
 }
 
 Result<void> TopicWriter::end_round() {

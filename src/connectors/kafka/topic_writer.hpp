@@ -4,8 +4,8 @@
 // Writes batches to a topic, once and in order per key.
 //
 // Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone can retry it without
-//   duplicates; the next call waits for it. A record is rejected only if Kafka refused it in a request of its own.
-//   In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
+//   duplicates; the next call waits for it, unless the broker keeps closing the connection. A record is rejected only if Kafka refused it in a request of its
+//   own. In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
 #include <memory>
@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/kafka/avro_records.hpp"
 #include "connectors/kafka/producer.hpp"
 #include "connectors/kafka/recovery.hpp"
 
@@ -27,6 +28,8 @@ class TopicWriter {
   struct Options {
     Address address;
     bool keep_event_times = true, may_use_transactions = true;
+    std::size_t max_topics = 0;  ///< that a template keeps open
+    RecordFormat format{};
 
     static core::Result<Options> of(const drivers::Endpoint& to);
   };
@@ -43,6 +46,7 @@ class TopicWriter {
   explicit TopicWriter(Options options);
 
   const Address& address() const { return address_; }
+  const RecordFormat& format() const { return encoder_.format(); }
   Recovery& recovery() const { return topic_->recovery; }
   /// Kafka counts its own epochs, so no token is needed.
   void set_fence(std::string_view writer);
@@ -55,8 +59,14 @@ class TopicWriter {
   /// As Destination::deliver(), in a call that began at `started`.
   core::Result<void> deliver(const core::Delivery& delivery, Clock::time_point started);
   core::Result<void> finish_late_round(Clock::time_point deadline);
+  // As in core/destination_traits.hpp.
+  bool suspects_record() const { return is_round_abandoned_; }
+  bool is_at_fault(const core::Outgoing& record);
+  void release();
 
  private:
+  bool leaders_answer() const;
+  core::Error abandon_round();
   core::Result<void> connect(Clock::time_point deadline);
   core::Result<void> fence_former_producers(Clock::time_point deadline);
   bool sends_event_time(const core::Outgoing& outgoing) const;
@@ -66,11 +76,14 @@ class TopicWriter {
 
   Address address_;
   const bool keep_event_times_, may_use_transactions_;
+  const std::size_t max_producer_topics_;  ///< librdkafka frees closed topics only with their producer
+  AvroEncoder encoder_;
   std::shared_ptr<Topic> topic_ = std::make_shared<Topic>(std::chrono::system_clock::now());  ///< shared, because the caller may close it at any time
   std::unique_ptr<Producer> producer_;
   bool is_fencing_ = false;  ///< it has initialised its transactions
   std::vector<core::Outgoing*> round_;  ///< parallel to Producer::reports(); empty for a round of an earlier call
   std::size_t round_limit_ = kMaxBatchRecords;
+  bool is_round_abandoned_ = false;
   bool event_times_refused_ = false;  ///< the rest of this batch gets the current time
 };
 

@@ -26,8 +26,28 @@ constexpr std::string_view kDriverOptionPrefixes[] = {
     "sockettimeoutms",
     "serverselection",
     "heartbeatfrequencyms"};
-// Common in connection strings. Reads always use the primary, and writes wait for the majority.
-constexpr std::string_view kOverriddenOptions[] = {"w", "journal", "retrywrites", "retryreads", "readpreference", "maxpoolsize", "minpoolsize"};
+// Common in connection strings. Reads always use the primary, writes wait for the majority, there is no pool, and UUIDs keep their bytes.
+constexpr std::string_view kOverriddenOptions[] = {
+    "w",
+    "journal",
+    "retrywrites",
+    "retryreads",
+    "readpreference",
+    "maxpoolsize",
+    "minpoolsize",
+    "maxidletimems",
+    "maxlifetimems",
+    "maxconnecting",
+    "waitqueuetimeoutms",
+    "waitqueuemultiple",
+    "uuidrepresentation",
+    "wtimeoutms",
+    "timeoutms",
+    "readconcernlevel",
+    "readpreferencetags",
+    "maxstalenessseconds",
+    "localthresholdms",
+    "servermonitoringmode"};
 
 std::string uri_encoded(std::string_view text) {
   std::string out;
@@ -45,7 +65,7 @@ core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Des
     if (is_drivers) query.append(query.empty() ? "?" : "&").append(uri_encoded(key)).append("=").append(uri_encoded(option.second));
     return is_drivers || std::ranges::count(kOverriddenOptions, key) > 0;
   });
-  FLEXI_TRY(endpoint.read_options(describe));
+  FLEXI_TRY(describe ? endpoint.read_options(describe) : core::ok());
   const auto slash = std::min(endpoint.path.find('/'), endpoint.path.size());
   Address address{endpoint.name, endpoint.scheme + "://", endpoint.path.substr(0, slash), endpoint.path.substr(std::min(slash + 1, endpoint.path.size()))};
   if (address.database.empty() || address.database.find_first_of(". \"$") != std::string::npos || endpoint.path.find('\0') != std::string::npos)
@@ -53,6 +73,9 @@ core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Des
   if (!endpoint.user.empty()) address.uri += uri_encoded(endpoint.user) + (endpoint.password.empty() ? "" : ":" + uri_encoded(endpoint.password)) + "@";
   for (const auto& host : endpoint.hosts) address.uri += host + (&host == &endpoint.hosts.back() ? "" : ",");
   address.uri += (endpoint.hosts.empty() ? "localhost/" : "/") + uri_encoded(address.database) + query;
+  auto hosts = endpoint.hosts_or("localhost", 27017);
+  std::ranges::sort(hosts);
+  for (const auto& host : hosts) address.hosts.append(address.hosts.empty() ? "" : ",").append(host);
   return address;
 }
 

@@ -1,170 +1,210 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the same state.
 // Consecutive changes of one kind and collection are one command. In a replica set, only the last command of a delivery waits for the majority.
-// Checkpoint: a JSON object that has, for each collection, the fields that its _id is made of.
-#include <map>
+// Checkpoint: a JSON object that has, for each collection, the fields that its _id is made of, and under "$cursor" that of MirrorCursor.
+#include <set>
+#include <utility>
 
-#include "connectors/mongodb/document_id.hpp"
 #include "connectors/mongodb/earlier_writes.hpp"
-#include "connectors/mongodb/write_options.hpp"
-#include "drivers/changes/change_event.hpp"
-#include "runtime/config/typed_values.hpp"
+#include "connectors/mongodb/keyless_targets.hpp"
+#include "connectors/mongodb/upserter.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::mongodb {
 
 using core::Result;
-using drivers::changes::ChangeEvent;
 
 namespace {
 
-class ChangeDestination final : public core::Destination {
+class ChangeDestination final : public core::Destination, public drivers::WarningReporter {
  public:
-  ChangeDestination(Address address, const WriteOptions& options)
-      : address_(std::move(address)), key_(runtime::parse_list(options.key)), converter_(options.fractions == "decimal") {}
+  ChangeDestination(Address address, WriteOptions options)
+      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_), cursor_(address_, options_.create), long_commands_(address_) {
+  }
+
+  bool takes_control_events() const override { return options_.create; }
+  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    if (runtime::JsonMembers saved; saved.parse(checkpoint))
-      for (const auto& member : saved.members()) keys_[std::string(member.name)] = member.text;
+    runtime::JsonMembers saved;
+    if (!saved.parse(checkpoint)) return core::ok();
+    for (const auto& member : saved.members()) {
+      if (member.name == "$cursor") cursor_.resume(member.text);
+      else builder_.keys()[std::string(member.name)] = member.text;
+    }
     return core::ok();
   }
 
   std::string checkpoint() const override {
     runtime::JsonWriter json;
     json.begin_object();
-    for (const auto& [collection, key] : keys_) json.field(collection, key);
-    return json.end_object().take();
+    for (const auto& [collection, key] : builder_.keys()) json.field(collection, key);
+    return json.field("$cursor", cursor_.checkpoint()).end_object().take();
   }
 
   Result<void> deliver(const core::Delivery& delivery) override {
+    if (!long_commands_.wait()) return core::ok();
     if (!connection_) {
       FLEXI_TRY(connection_, open_after_earlier_writes(address_));
     }
-    auto result = store(delivery.records);
-    if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;
+    auto result = store(delivery);
+    if (long_commands_.is_running()) return core::ok();
+    long_commands_.forget();
+    if (cursor_.is_denied() && !std::exchange(has_warned_, true))
+      warn_(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update on flexiconnect_cursors");
+    if (result) return result;
+    mirrors_.reset();
+    upserter_.reset();
+    connection_.reset();
+    result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
 
   Result<std::string> probe() override { return probe_destination(address_); }
 
  private:
-  /// One entry of an update or a delete command.
-  struct Operation {
-    core::Outgoing* outgoing;
-    std::string collection;
-    bool deletes;
-    Document entry{};
-  };
+  Result<void> store(const core::Delivery& delivery) {
+    FLEXI_TRY(cursor_.check(*connection_, delivery.writer));
+    if (!mirrors_) {
+      upserter_.emplace(*connection_);
+      mirrors_.emplace(Mirrors::Context{
+          .connection = *connection_,
+          .long_commands = long_commands_,
+          .address = address_,
+          .options = options_,
+          .warn = warn_,
+          .action = std::string(delivery.action),
+          .writer = std::string(delivery.writer)});
+      FLEXI_TRY(mirrors_->load(cursor_.writer()));
+    }
+    if (auto& first = delivery.records.front(); first.is_control) {
+      FLEXI_TRY(const auto event, tables::ControlEvent::of(first));
+      FLEXI_TRY(mirrors_->apply(event));
+      return finish_alone(first);
+    }
+    FLEXI_TRY(auto operations, convert(delivery.records));
+    if (operations.empty()) return core::ok();
+    if (const auto& first = operations.front(); first.kind == Operation::Kind::truncate) {
+      FLEXI_TRY(mirrors_->clear(*first.table));
+      return finish_alone(*first.outgoing);
+    }
+    FLEXI_TRY(const auto ready, choose_targets(*connection_, address_, cursor_, operations));
+    return apply(std::span(operations).first(ready));
+  }
 
-  Result<void> store(std::span<core::Outgoing> records) {
+  Result<void> finish_alone(core::Outgoing& outgoing) {
+    FLEXI_TRY(cursor_.advance(*connection_, outgoing.offset));
+    outgoing.stored = true;
+    return core::ok();
+  }
+
+  /// The first records, as many as fit into one command.
+  Result<std::vector<Operation>> convert(std::span<core::Outgoing> records) {
     std::vector<Operation> operations;
     for (std::size_t bytes = 0; auto& outgoing : records) {
-      auto operation = operation_of(outgoing);
-      if (!operation && operation.error().kind != core::ErrorKind::invalid_argument) {
-        if (&outgoing == &records.front()) return operation.error();
-        break;
+      if (outgoing.is_control) break;
+      auto built = builder_.build(outgoing, *mirrors_);
+      if (!built) {
+        const bool is_invalid = built.error().kind == core::ErrorKind::invalid_argument;
+        if (is_invalid && !options_.create) outgoing.reject(std::move(built).error());
+        else if (&outgoing != &records.front()) break;
+        else return is_invalid ? impossible_change(outgoing, built.error()) : built.error();
+        continue;
       }
-      if (!operation) outgoing.reject(std::move(operation).error());
-      else if (!operation.value()) outgoing.stored = true;
-      else if ((bytes += operation.value()->entry.view().bytes.size()) > kCommandBytes && !operations.empty()) break;
-      else operations.push_back(std::move(*operation.value()));
+      auto& operation = built.value();
+      bytes += operation.entry.view().bytes.size();
+      if (operation.kind == Operation::Kind::none) outgoing.stored = true;
+      else if (!operations.empty() && (bytes > kCommandBytes || operation.kind == Operation::Kind::truncate)) break;
+      else operations.push_back(std::move(operation));
     }
-    return operations.empty() ? core::ok() : apply(operations);
+    return operations;
+  }
+
+  core::Error impossible_change(const core::Outgoing& outgoing, const core::Error& cause) const {
+    const auto value = outgoing.record.value_bytes();
+    const auto row = runtime::is_json(value) && value.starts_with('{')
+                         ? " with the key " + runtime::text_of_field(value, "key") + " from " + runtime::text_of_field(value, "source")
+                         : "";
+    return core::unavailable(address_.name + " cannot apply the change " + std::string(outgoing.id) + row + ": " + cause.message +
+                             ". Changes wait until `when` or `shape` leaves it out or corrects it, or you correct the source and use `--restart`");
   }
 
   Result<void> apply(std::span<Operation> operations) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-    std::vector<std::pair<core::Outgoing*, core::Error>> refused;
     std::size_t done = 0;
-    while (done < operations.size() && (done == 0 || std::chrono::steady_clock::now() < deadline)) {
-      const auto rest = operations.subspan(done);
-      Document entries;
-      for (const auto& operation : rest) {
-        if (operation.collection != rest.front().collection || operation.deletes != rest.front().deletes) break;
-        entries.document(entries.next_index(), operation.entry);
-      }
-      FLEXI_TRY(const auto reply, connection_->write(command_of(rest.front(), entries), false));
-      const auto failure = reply.view()["writeErrors"].view().first().view();
-      done += failure ? std::min(static_cast<std::size_t>(failure["index"].integer()) + 1, entries.count()) : entries.count();
-      if (!failure) continue;
-      const auto& error = refused.emplace_back(operations[done - 1].outgoing, write_error(address_, failure)).second;
-      if (error.kind != core::ErrorKind::invalid_argument) return error;
+    std::optional<core::Error> refusal;
+    std::set<const MirroredTable*> checked;
+    while (!refusal && done < operations.size() && (done == 0 || std::chrono::steady_clock::now() < deadline)) {
+      FLEXI_TRY(checked.insert(operations[done].table).second ? mirrors_->check_exists(*operations[done].table) : core::ok());
+      FLEXI_TRY(const auto written, write(operations.subspan(done)));
+      done += written.count;
+      if (!written.failure) continue;
+      FLEXI_TRY(const bool can_retry, remove_obstacle(*operations[done].table, written.failure->view()));
+      if (!can_retry) refusal = classify(operations[done], written.failure->view());
+      else if (std::chrono::steady_clock::now() > deadline) break;
     }
-    FLEXI_TRY(wait_for_majority(operations.front().collection));
-    for (auto& [outgoing, error] : refused) outgoing->reject(std::move(error));
-    for (auto& operation : operations.first(done)) operation.outgoing->stored = !operation.outgoing->rejection;
+    FLEXI_TRY(done == 0 ? core::ok() : confirm(operations[done - 1]));
+    for (auto& operation : operations.first(done)) operation.outgoing->stored = true;
+    if (refusal && refusal->kind != core::ErrorKind::invalid_argument) return *refusal;
+    if (refusal) operations[done].outgoing->reject(std::move(*refusal));
     return core::ok();
   }
 
-  static Document command_of(const Operation& first, const Document& entries) {
-    Document command;
-    command.text(first.deletes ? "delete" : "update", first.collection).array(first.deletes ? "deletes" : "updates", entries);
-    return command;
+  /// Writes the first operations that have one kind and collection.
+  Result<WriteResult> write(std::span<const Operation> operations) {
+    const auto& first = operations.front();
+    const auto& collection = first.table->collection;
+    FLEXI_TRY(const auto limit, upserter_->max_entries(collection));
+    std::vector<View> entries;
+    for (const auto& operation : operations) {
+      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit) break;
+      entries.push_back(operation.entry.view());
+    }
+    if (first.kind == Operation::Kind::upsert) {
+      auto written = upserter_->write(collection, entries, {.bypasses_validation = unvalidated_.contains(collection)});
+      if (written || !connection_->is_denied() || unvalidated_.erase(collection) == 0) return written;
+      return core::unavailable(address_.name_of(collection) + ": a document of the source fails the validator. Changes wait until you grant the role dbAdmin");
+    }
+    FLEXI_TRY(const auto reply, connection_->write(write_command("delete", collection, entries), false));
+    return WriteResult::of(reply, entries.size());
   }
 
-  /// A write that changes nothing still waits for the earlier ones.
-  Result<void> wait_for_majority(const std::string& collection) {
+  /// A source may have documents from before its validator. Bypassing it needs a privilege, so that is not the first attempt.
+  Result<bool> remove_obstacle(MirroredTable& table, View failure) {
+    if (failure["code"].integer() == codes::kValidationFailed) return table.definition.engine == "mongodb" && unvalidated_.insert(table.collection).second;
+    return mirrors_->suspend_index(table, failure);
+  }
+
+  /// A change that could succeed later must wait: as a dead letter, its replay would overwrite later changes.
+  core::Error classify(const Operation& operation, View failure) const {
+    auto error = write_error(address_, failure);
+    const auto code = failure["code"].integer();
+    // Parallel arrays, invalid coordinates and a key that is too long are refused by an index.
+    if (code == codes::kValidationFailed || code == codes::kDuplicateKey || code == 171 || code == 16755 || code == 17280)
+      return core::unavailable(address_.name_of(operation.table->collection) + ": " + error.message + ". Changes wait until you " +
+                               (code == codes::kValidationFailed ? "relax its validator with collMod" : "drop that index"));
+    return options_.create && error.kind == core::ErrorKind::invalid_argument ? impossible_change(*operation.outgoing, error) : error;
+  }
+
+  /// Without a cursor, a write that changes nothing waits for the earlier ones.
+  Result<void> confirm(const Operation& last) {
+    FLEXI_TRY(cursor_.advance(*connection_, last.outgoing->offset));
     if (!connection_->has_unconfirmed_writes()) return core::ok();
-    Document entries;
-    entries.document("0", Document().document("q", Document().document("_id", Document().array("$in", Document()))).int32("limit", 0));
-    FLEXI_TRY(connection_->write(command_of({nullptr, collection, true}, entries), true));
+    FLEXI_TRY(connection_->write(delete_command(last.table->collection, Document().document("_id", Document().array("$in", {}))), true));
     return core::ok();
-  }
-
-  Result<std::optional<Operation>> operation_of(core::Outgoing& outgoing) {
-    FLEXI_TRY(const auto* event, parser_.parse(outgoing.record));
-    if (event->kind == ChangeEvent::Kind::none) return std::optional<Operation>();
-    const auto own_name = (event->schema.empty() || event->schema == "public" ? "" : event->schema + ".") + event->table;
-    Operation operation{&outgoing, address_.collection.empty() ? own_name : address_.collection, event->kind != ChangeEvent::Kind::upsert};
-    if (operation.collection.empty()) return core::invalid_argument("the change names no table or collection, and neither does the destination's address");
-    if (event->kind == ChangeEvent::Kind::truncate) {
-      operation.entry.document("q", Document()).int32("limit", 0);
-      return std::optional(std::move(operation));
-    }
-    Document document, changed;
-    FLEXI_TRY(const auto names, key_names(*event, operation.collection));
-    FLEXI_TRY(append_id(document, converter_, names, event->key));
-    if (!operation.deletes && names != std::vector<std::string>{"_id"} && std::ranges::count(event->after, "_id", &runtime::JsonMember::name) > 0)
-      return core::invalid_argument("the row has a column _id that is not its key: rename it, for example by a shape");
-    operation.entry.document("q", id_filter(document));
-    if (operation.deletes) {
-      operation.entry.int32("limit", 1);
-    } else if (event->unchanged.empty()) {
-      FLEXI_TRY(append_fields(document, converter_, event->after));
-      operation.entry.document("u", document).boolean("upsert", true);
-    } else {
-      // An insert lacks columns only if the source no longer had the row, so a later change deletes it.
-      FLEXI_TRY(append_fields(changed, converter_, event->after));
-      operation.entry.array("u", Document().document("0", merge_stage(changed))).boolean("upsert", !event->is_insert);
-    }
-    return std::optional(std::move(operation));
-  }
-
-  /// Unlike $set, it does not read a dot in a name as a path.
-  static Document merge_stage(const Document& fields) {
-    Document stage;
-    stage.document("$replaceWith", Document().array("$mergeObjects", Document().text("0", "$$ROOT").document("1", Document().document("$literal", fields))));
-    return stage;
-  }
-
-  /// Under another key, each row would get a second document.
-  Result<std::vector<std::string>> key_names(const ChangeEvent& event, const std::string& collection) {
-    if (!key_.empty()) return key_;
-    std::vector<std::string> names;
-    std::string list;
-    for (const auto& field : event.key) list.append(list.empty() ? "" : ",").append(names.emplace_back(field.name));
-    const auto& known = keys_.try_emplace(collection, list).first->second;
-    if (known == list) return names;
-    return core::unavailable(address_.name + ": the key of " + collection + " has changed from (" + known + ") to (" + list +
-                             "). Empty the collection, add ?key=" + list + " and reset the source");
   }
 
   const Address address_;
-  const std::vector<std::string> key_;
-  JsonConverter converter_;
-  drivers::changes::ChangeParser parser_;
-  std::map<std::string, std::string> keys_;
+  const WriteOptions options_;
+  Warn warn_ = [](const std::string&) {};
+  bool has_warned_ = false;
+  OperationBuilder builder_;
+  MirrorCursor cursor_;
+  LongCommands long_commands_;
+  std::set<std::string> unvalidated_;
   std::unique_ptr<Connection> connection_;
+  std::optional<Upserter> upserter_;
+  std::optional<Mirrors> mirrors_;
 };
 
 }  // namespace

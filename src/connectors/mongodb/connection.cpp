@@ -20,10 +20,11 @@ constexpr std::int32_t kBatchDocuments = 4096;
 core::Error driver_error(const std::string& name, const bson_error_t& error) {
   const std::string words = error.message;
   if (words.find("uthentication failed") != words.npos || error.domain == MONGOC_ERROR_SCRAM)
-    return core::unavailable(name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin", words);
+    return core::permission_denied(name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin", words);
   if (error.domain == MONGOC_ERROR_SERVER_SELECTION) return core::unavailable(name + " can't be reached, or has no primary", words);
   auto failure =
       error.domain == MONGOC_ERROR_STREAM ? core::unavailable(name + ": the connection broke or timed out", words) : core::unavailable(name + ": " + words);
+  if (error.domain == MONGOC_ERROR_SERVER && error.code == codes::kUnauthorized) failure.kind = core::ErrorKind::permission_denied;
   failure.sent = core::Sent::maybe;
   return failure;
 }
@@ -38,6 +39,7 @@ struct Connection::Impl {
   Document options{};  ///< the session and the server, which a cursor requires to stay the same
   std::string election{};  ///< the primary's electionId at the last write; empty: unknown, or the server has none
   bool has_unconfirmed = false;
+  std::int64_t transaction = 0;
 };
 
 Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -98,6 +100,30 @@ Result<Document> Connection::write(Document command, bool durable) {
   return error;
 }
 
+Result<Document> Connection::write_all(Document command) {
+  FLEXI_TRY(auto reply, write(std::move(command), true));
+  const auto failure = reply.view()["writeErrors"]["0"];
+  if (!failure) return reply;
+  code_ = static_cast<int>(failure["code"].integer());
+  return core::unavailable(impl_->name + ": " + std::string(failure["errmsg"].bytes()));
+}
+
+Result<Document> Connection::write_atomically(std::span<Document> commands) {
+  const auto in_transaction = [number = ++impl_->transaction](Document& command) -> Document& {
+    return command.int64("txnNumber", number).boolean("autocommit", false);
+  };
+  commands.front().boolean("startTransaction", true);
+  for (auto& command : commands) {
+    FLEXI_TRY(auto reply, run(in_transaction(command)));
+    if (reply.view()["writeErrors"]) return reply;  // the server has aborted the transaction
+  }
+  Document commit;
+  commit.int32("commitTransaction", 1).document("writeConcern", Document().text("w", "majority").boolean("j", true));
+  FLEXI_TRY(auto reply, run_on("admin", in_transaction(commit)));
+  if (reply.view()["writeConcernError"]) return core::unavailable(impl_->name + ": the majority has not confirmed the transaction");
+  return reply;
+}
+
 bool Connection::has_unconfirmed_writes() const { return impl_->has_unconfirmed; }
 
 Cursor::~Cursor() {
@@ -108,6 +134,8 @@ Result<void> Cursor::take(const Document& command) {
   id_ = 0;
   FLEXI_TRY(reply_, connection_.run(command));
   id_ = state()["id"].integer();
+  const auto place = state()["ns"].bytes();
+  collection_ = place.substr(place.find('.') + 1);
   return core::ok();
 }
 
@@ -122,19 +150,59 @@ Result<void> Cursor::fetch(milliseconds wait) {
 
 std::vector<View> Cursor::batch() const { return (state()["nextBatch"] ? state()["nextBatch"] : state()["firstBatch"]).view().documents(); }
 
+Result<ServerInfo> describe_server(Connection& connection) {
+  FLEXI_TRY(const auto reply, connection.run(Document().int32("isMaster", 1)));
+  const auto hello = reply.view();
+  return ServerInfo{.wire_version = hello["maxWireVersion"].integer(),
+                    .is_replica = static_cast<bool>(hello["setName"]),
+                    .is_router = hello["msg"].bytes() == "isdbgrid",
+                    .majority_time = hello["lastWrite"]["majorityOpTime"]["ts"].timestamp(),
+                    .process = hello["topologyVersion"] ? id_bytes(hello["topologyVersion"]["processId"]) : ""};
+}
+
+Result<std::uint64_t> cluster_time(Connection& connection) {
+  FLEXI_TRY(const auto reply, connection.run(Document().int32("ping", 1)));
+  return reply.view()["operationTime"].timestamp();
+}
+
+Result<void> read_all(Connection& connection, const Document& command, const std::function<void(View document)>& on_document) {
+  Cursor cursor(connection);
+  FLEXI_TRY(cursor.open(command));
+  for (;;) {
+    for (const auto document : cursor.batch()) on_document(document);
+    if (!cursor.has_more()) return core::ok();
+    FLEXI_TRY(cursor.fetch());
+  }
+}
+
+Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter, const Document& projection) {
+  Document command;
+  command.text("find", collection).document("filter", filter).document("projection", projection).int32("limit", 1).boolean("singleBatch", true);
+  // A server's default may be `majority`, which would hide our own unconfirmed writes.
+  FLEXI_TRY(const auto reply, connection.run(command.document("readConcern", Document().text("level", "local"))));
+  return Document(reply.view()["cursor"]["firstBatch"]["0"].view());
+}
+
+Result<std::optional<Document>> find_id(Connection& connection, const std::string& collection, const Document& filter) {
+  FLEXI_TRY(auto found, find_one(connection, collection, filter, Document().int32("_id", 1)));
+  return found.view().first() ? std::optional(std::move(found)) : std::nullopt;
+}
+
+Document update_command(const std::string& collection, const Document& entry) {
+  return std::move(Document().text("update", collection).array("updates", Document().document("0", entry)));
+}
+
+Document delete_command(const std::string& collection, const Document& filter) {
+  return std::move(Document().text("delete", collection).array("deletes", Document().document("0", Document().document("q", filter).int32("limit", 0))));
+}
+
 Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,
                          const std::function<void(std::string id, View document)>& on_document) {
   if (ids.count() == 0) return core::ok();
   Document command;
   command.text("find", collection).document("filter", Document().document("_id", Document().array("$in", ids))).int32("batchSize", kBatchDocuments);
   if (after_time != 0) command.document("readConcern", Document().text("level", "majority").timestamp("afterClusterTime", after_time));
-  Cursor cursor(connection, collection);
-  FLEXI_TRY(cursor.open(command));
-  for (;;) {
-    for (const auto document : cursor.batch()) on_document(id_bytes(document["_id"]), document);
-    if (!cursor.has_more()) return core::ok();
-    FLEXI_TRY(cursor.fetch());
-  }
+  return read_all(connection, command, [&on_document](View document) { on_document(id_bytes(document["_id"]), document); });
 }
 
 core::Error write_error(const Address& address, View entry) {

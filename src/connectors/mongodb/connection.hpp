@@ -2,6 +2,9 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <optional>
+#include <span>
 
 #include "connectors/mongodb/address.hpp"
 #include "connectors/mongodb/document.hpp"
@@ -11,7 +14,8 @@ namespace flexi::connectors::mongodb {
 /// Source: MongoDB manual, "Error Codes"
 namespace codes {
 inline constexpr int kUnauthorized = 13, kDuplicateKey = 11000, kHistoryLost = 286, kStreamFatal = 280, kUnknownStage = 40324;
-}
+inline constexpr int kNoCollection = 26, kNoIndex = 27, kValidationFailed = 121, kAtlasError = 8000;
+}// namespace codes
 
 /// One session with one server, the primary or a router. After an error that is not the server's answer, it must be opened again.
 /// Lifetime/threads: one thread, which it blocks
@@ -21,17 +25,23 @@ class Connection {
   static core::Result<std::unique_ptr<Connection>> open(const Address& address, std::chrono::milliseconds timeout);
   ~Connection();
 
-  /// @return the reply; unavailable, beginning with the address
+  /// @return the reply; permission_denied or unavailable, beginning with the address
   core::Result<Document> run(const Document& command);
   core::Result<Document> run_on(const char* database, const Document& command);
   /// The appName under which the server knows it.
   std::string application() const;
   /// The server's code of the last error. 0: it gave none.
   int code() const { return code_; }
+  /// Whether the last error was a missing privilege.
+  bool is_denied() const { return code_ == codes::kUnauthorized || code_ == codes::kAtlasError; }
 
   /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
   /// @return the reply, which may have writeErrors
   core::Result<Document> write(Document command, bool durable);
+  /// Runs write commands in one transaction, and waits for the majority. @return the reply that has writeErrors, or else the last
+  core::Result<Document> write_atomically(std::span<Document> commands);
+  /// As a durable write(), but writeErrors are failures too.
+  core::Result<Document> write_all(Document command);
   /// Whether the last write did not wait for the majority.
   bool has_unconfirmed_writes() const;
 
@@ -47,7 +57,7 @@ class Connection {
 /// Lifetime/threads: of its connection
 class Cursor {
  public:
-  Cursor(Connection& connection, std::string collection) : connection_(connection), collection_(std::move(collection)) {}
+  explicit Cursor(Connection& connection) : connection_(connection) {}
   ~Cursor();
 
   core::Result<void> open(const Document& command);
@@ -62,10 +72,31 @@ class Cursor {
   core::Result<void> take(const Document& command);
 
   Connection& connection_;
-  const std::string collection_;
+  std::string collection_;
   Document reply_;
   std::int64_t id_ = 0;
 };
+
+struct ServerInfo {
+  std::int64_t wire_version = 0;
+  bool is_replica = false, is_router = false;
+  std::uint64_t majority_time = 0;  ///< of a replica set's last oplog entry that cannot be rolled back
+  std::string process{};            ///< differs for each start of any server; empty before MongoDB 4.4
+};
+core::Result<ServerInfo> describe_server(Connection& connection);
+/// The time of the last write that the server knows of. 0: it is a standalone server.
+core::Result<std::uint64_t> cluster_time(Connection& connection);
+
+/// Runs a command that returns a cursor.
+core::Result<void> read_all(Connection& connection, const Document& command, const std::function<void(View document)>& on_document);
+/// @return without elements if nothing matches
+core::Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter, const Document& projection = {});
+/// {"_id": …} of a document that matches.
+core::Result<std::optional<Document>> find_id(Connection& connection, const std::string& collection, const Document& filter);
+
+/// Each has one entry.
+Document update_command(const std::string& collection, const Document& entry);
+Document delete_command(const std::string& collection, const Document& filter);
 
 /// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is committed up to this cluster time; 0: no condition
 core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,

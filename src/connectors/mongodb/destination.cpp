@@ -3,10 +3,14 @@
 // that the collection already has are recognised.
 #include <map>
 
+#include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/document_id.hpp"
 #include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/mongodb.hpp"
+#include "connectors/mongodb/registry.hpp"
+#include "connectors/mongodb/upserter.hpp"
 #include "connectors/mongodb/write_options.hpp"
+#include "core/destination_traits.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -16,32 +20,46 @@ using core::Result;
 
 namespace {
 
-/// In this form, listing needs no privilege beyond one on the collection itself.
 Result<void> check_collection(Connection& connection, const Address& address) {
-  Document command;
-  command.int32("listCollections", 1).document("filter", Document().text("name", address.collection));
-  Cursor cursor(connection, "$cmd.listCollections");
-  FLEXI_TRY(cursor.open(command.boolean("nameOnly", true).boolean("authorizedCollections", true)));
-  for (const auto& found : cursor.batch())
-    if (const auto type = found["type"].bytes(); type == "timeseries" || type == "view")
-      return core::invalid_argument(address.name + " is a " + std::string(type) + ", which has no unique _id to prevent duplicates: name an ordinary collection");
+  // In this form, listing needs a login but no privilege.
+  if (address.collection.empty())
+    return Cursor(connection).open(Document().int32("listCollections", 1).boolean("nameOnly", true).boolean("authorizedCollections", true));
+  FLEXI_TRY(const auto listed, list_collections(connection, address.collection));
+  for (const auto& [name, info] : listed)
+    if (info.type == "timeseries" || info.type == "view")
+      return core::invalid_argument(address.name + " is a " + info.type + ", which has no unique _id to prevent duplicates: name an ordinary collection");
   return core::ok();
 }
 
-class CollectionDestination final : public core::Destination {
+/// Codes from 10000 on mostly name one check of a value, such as that of a text, hashed or geospatial index. The others concern the server.
+bool may_concern_document(std::int64_t code) {
+  constexpr int kServerCodes[] = {10058, 10107, 11600, 11601, 11602, 12501, 12586, 12587, 13297, 13388, 13435, 13436, 14031, 46841, 50915};
+  return code >= 10'000 && std::ranges::count(kServerCodes, code) == 0;
+}
+
+class CollectionDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
  public:
   CollectionDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)), converter_(options_.fractions == "decimal") {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    auto result = connection_ ? core::ok() : connect();
+    has_unknown_refusal_ = has_unknown_outcome_ = false;
+    auto result = connection_ ? core::ok() : connect(delivery.label);
+    const bool is_connected = result.has_value();
     if (result) result = store(convert(delivery.records));
-    if (!result) connection_.reset(), result.error().kind = core::ErrorKind::unavailable;
+    if (result) return result;
+    has_unknown_outcome_ = is_connected && connection_->code() == 0 && result.error().sent == core::Sent::maybe;
+    connection_.reset();
+    result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
 
   std::uint64_t skipped_records() const override { return skipped_records_; }
   Result<std::string> probe() override { return probe_destination(address_); }
+  void release() override { connection_.reset(); }
+  bool suspects_record() const override { return has_unknown_refusal_ || has_unknown_outcome_; }
+  /// The server has run the command, and named this document as the one that it did not write.
+  bool is_at_fault(const core::Outgoing&, std::span<const core::Outgoing>) override { return has_unknown_refusal_; }
 
  private:
   struct Pending {
@@ -49,9 +67,11 @@ class CollectionDestination final : public core::Destination {
     Document document;
   };
 
-  Result<void> connect() {
+  Result<void> connect(std::string_view flow) {
     FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
-    return check_collection(*connection_, address_);
+    upserter_.emplace(*connection_);
+    FLEXI_TRY(check_collection(*connection_, address_));
+    return note_other_writer(*connection_, address_.collection, flow);
   }
 
   /// The first records, as many as fit into one command.
@@ -89,26 +109,25 @@ class CollectionDestination final : public core::Destination {
     return document;
   }
 
-  Document command_for(const std::vector<Pending>& pending) const {
-    Document entries, command;
-    for (const auto& [outgoing, document] : pending) {
-      if (!options_.upsert) entries.document(entries.next_index(), document);
-      else entries.document(entries.next_index(), Document().document("q", id_filter(document)).document("u", document).boolean("upsert", true));
+  Result<WriteResult> write(std::span<const Pending> pending) {
+    FLEXI_TRY(const auto limit, options_.upsert ? upserter_->max_entries(address_.collection) : pending.size());
+    std::vector<Document> updates;
+    std::vector<View> entries;
+    for (const auto& [outgoing, document] : pending.first(std::min(pending.size(), limit))) {
+      if (options_.upsert) updates.emplace_back().document("q", id_filter(document)).document("u", document).boolean("upsert", true);
+      entries.push_back(options_.upsert ? updates.back().view() : document.view());
     }
-    command.text(options_.upsert ? "update" : "insert", address_.collection).array(options_.upsert ? "updates" : "documents", entries);
-    return command;
+    if (options_.upsert) return upserter_->write(address_.collection, entries, {.durable = true});
+    FLEXI_TRY(const auto reply, connection_->write(write_command("insert", address_.collection, entries), true));
+    return WriteResult::of(reply, entries.size());
   }
 
   Result<void> store(std::vector<Pending> pending) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
     for (bool is_first = true; !pending.empty() && (is_first || std::chrono::steady_clock::now() < deadline); is_first = false) {
-      FLEXI_TRY(const auto reply, connection_->write(command_for(pending), true));
-      const auto failure = reply.view()["writeErrors"].view().first().view();
-      const auto written = failure ? std::min(static_cast<std::size_t>(failure["index"].integer()), pending.size() - 1) : pending.size();
-      for (auto& each : std::span(pending).first(written)) each.outgoing->stored = true;
-      if (failure) {
-        FLEXI_TRY(settle(std::span(pending).subspan(written), failure));
-      }
+      FLEXI_TRY(const auto written, write(pending));
+      for (auto& each : std::span(pending).first(written.count)) each.outgoing->stored = true;
+      FLEXI_TRY(written.failure ? settle(std::span(pending).subspan(written.count), written.failure->view()) : core::ok());
       std::erase_if(pending, [](auto& each) { return each.outgoing->finished(); });
     }
     return core::ok();
@@ -117,6 +136,7 @@ class CollectionDestination final : public core::Destination {
   /// Finishes the first record, whose write has failed, and the known ones that follow it.
   Result<void> settle(std::span<Pending> rest, View failure) {
     auto error = write_error(address_, failure);
+    has_unknown_refusal_ = error.kind != core::ErrorKind::invalid_argument && may_concern_document(failure["code"].integer());
     if (error.kind != core::ErrorKind::invalid_argument) return error;
     if (failure["code"].integer() == codes::kDuplicateKey && !options_.upsert) {
       FLEXI_TRY(recognise(rest));
@@ -148,6 +168,8 @@ class CollectionDestination final : public core::Destination {
   JsonConverter converter_;
   runtime::JsonMembers parser_;
   std::unique_ptr<Connection> connection_;
+  std::optional<Upserter> upserter_;
+  bool has_unknown_refusal_ = false, has_unknown_outcome_ = false;
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };
 
@@ -165,6 +187,7 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   if (!options.payload.empty() && (!options.key.empty() || options.apply == "changes" || options.payload == "_id"))
     return to.wrong("option payload must not be _id, and excludes key and apply=changes");
   if (options.apply == "changes") return make_change_destination(std::move(address), options);
+  if (!to.option("events").empty()) return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
   if (address.collection.empty()) return to.wrong("names no collection: write mongodb://user:password@host/database/collection");
   return std::unique_ptr<core::Destination>(std::make_unique<CollectionDestination>(std::move(address), std::move(options)));
 }

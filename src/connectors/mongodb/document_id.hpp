@@ -28,6 +28,15 @@ inline Document id_filter(const Document& document) {
   return filter;
 }
 
+/// An update that sets these fields. Unlike $set, it does not read a dot in a name as a path.
+inline Document merge_pipeline(const Document& fields) {
+  Document stage;
+  stage.document("$replaceWith", Document().array("$mergeObjects", Document().text("0", "$$ROOT").document("1", Document().document("$literal", fields))));
+  return std::move(Document().document("0", stage));
+}
+
+inline View merged_fields(View pipeline) { return pipeline["0"]["$replaceWith"]["$mergeObjects"]["1"]["$literal"].view(); }
+
 /// Appends all but `_id`. @return invalid_argument also if the document has become too large
 inline core::Result<void> append_fields(Document& to, JsonConverter& converter, std::span<const runtime::JsonMember> fields) {
   for (const auto& field : fields) {

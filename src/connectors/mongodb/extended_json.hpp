@@ -17,6 +17,8 @@ bool is_wrapper_name(std::string_view name);
 bool append_extended_json(std::string& out, View document);
 bool append_extended_json(std::string& out, const Element& value);
 
+core::Result<Document> parse_document(std::string_view json);
+
 /// A number becomes the first of int32, int64, double and Decimal128 that holds its digits, or else a string.
 /// Lifetime/threads: one thread
 class JsonConverter {

@@ -102,4 +102,10 @@ Result<void> JsonConverter::append(Document& to, std::string_view name, const ru
   return core::ok();
 }
 
+Result<Document> parse_document(std::string_view json) {
+  Document wrapper;
+  FLEXI_TRY(JsonConverter(false).append(wrapper, "value", json));
+  return Document(wrapper.view()["value"].view());
+}
+
 }  // namespace flexi::connectors::mongodb

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <utility>
 
 #include "connectors/mongodb/capture.hpp"
+#include "connectors/mongodb/extended_json.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -17,70 +19,126 @@ Document max_key_id() {
   return id;
 }
 
-/// @param exact reads the data of the snapshot's time, which the server keeps for five minutes by default
-Document find_command(const Capture& capture, bool exact, bool only_max_key) {
-  const auto& position = capture.position;
-  Document command;
-  command.text("find", capture.address.collection).document("hint", Document().int32("_id", 1)).document("sort", Document().int32("_id", 1));
-  // Unlike $gt, an index bound also passes from ids of one type to those of the next.
-  if (only_max_key) command.document("filter", max_key_id());
-  else if (!position.last_id.empty()) command.document("min", Document(View{position.last_id}));
-  if (position.snapshot_time == 0) return command;
-  Document concern;
-  concern.text("level", exact ? "snapshot" : "majority").timestamp(exact ? "atClusterTime" : "afterClusterTime", position.snapshot_time);
-  command.document("readConcern", concern);
-  return command;
-}
+class SnapshotReader {
+ public:
+  SnapshotReader(Capture& capture, const std::string& name)
+      : capture_(capture), position_(capture.position), name_(name), collection_(position_.collections[name]) {}
 
-/// Each batch is pushed, so that a new cursor can continue from the position.
-Result<void> read_documents(Capture& capture, bool exact) {
-  auto& [intake, connection, address, position, writer, wire_version] = capture;
-  const auto resumed_id = position.last_id;
-  Cursor cursor(connection, address.collection);
-  // A range with `min` ends before the id MaxKey, and cannot begin there.
-  const bool is_at_max_key = resumed_id == max_key_id().view().bytes;
-  bool lacks_max_key = !resumed_id.empty() && !is_at_max_key;
-  FLEXI_TRY(cursor.open(find_command(capture, exact, is_at_max_key)));
-  intake.report_connected();
-  for (bool is_first = true; !intake.stopping();) {
-    const auto batch = cursor.batch();
-    for (const auto& document : batch) {
-      const auto id = document["_id"];
-      if (std::exchange(is_first, false) && id_bytes(id) == resumed_id) continue;
-      if (writer.add({.id = id, .after = document, .cluster_time = position.snapshot_time}) && &document != &batch.back()) continue;
-      position.last_id = id_bytes(id);
-      if (!intake.push(position.str()) || intake.stopping()) return core::ok();
+  Result<void> run() {
+    FLEXI_TRY(collection_.state == State::copying ? core::ok() : begin());
+    if (collection_.state == State::absent) return core::ok();
+    if (capture_.server.wire_version >= kSnapshotReadsWireVersion && collection_.time != 0) {
+      auto exact = read_documents(true);
+      if (exact || capture_.connection.code() == 0) return exact;
     }
-    if (!cursor.has_more() && std::exchange(lacks_max_key, false)) {
-      FLEXI_TRY(cursor.open(find_command(capture, exact, true)));
-      continue;
-    }
-    if (!cursor.has_more()) {
-      position.in_snapshot = false;
-      position.last_id.clear();
-      intake.push(position.str());
-      break;
-    }
-    FLEXI_TRY(cursor.fetch());
+    return read_documents(false);
   }
-  return core::ok();
-}
+
+ private:
+  using State = CollectionPosition::State;
+
+  Result<void> begin() {
+    // The count makes a router ask the shards, and so learn the times of writes that went through other routers.
+    FLEXI_TRY(const auto documents, estimate_documents(capture_.connection, name_));
+    FLEXI_TRY(collection_.time, cluster_time(capture_.connection));
+    FLEXI_TRY(const auto listed, list_collections(capture_.connection, name_));
+    FLEXI_TRY(mark_oplog());
+    const bool exists = !listed.empty() && listed.begin()->second.is_ordinary();
+    capture_.writer.set_estimate(name_, documents);
+    FLEXI_TRY(exists ? announce_collection(capture_, name_) : core::ok());
+    const bool is_unknown_to_mirrors = capture_.writer.sends_control_events() && collection_.definition.empty();
+    if (collection_.state == State::stale && !is_unknown_to_mirrors) capture_.writer.add({.op = 't', .collection = name_, .cluster_time = collection_.time});
+    collection_.state = exists ? State::copying : State::absent;
+    position_.last_id.clear();
+    capture_.writer.push();
+    return core::ok();
+  }
+
+  /// @param exact reads the data of the snapshot's time, which the server keeps for five minutes by default
+  Document find_command(bool exact, bool only_max_key) const {
+    Document command;
+    command.text("find", name_).document("hint", Document().int32("_id", 1)).document("sort", Document().int32("_id", 1));
+    // Unlike $gt, an index bound also passes from ids of one type to those of the next.
+    if (only_max_key) command.document("filter", max_key_id());
+    else if (!position_.last_id.empty()) command.document("min", Document(View{position_.last_id}));
+    if (collection_.time == 0) return command;
+    Document concern;
+    concern.text("level", exact ? "snapshot" : "majority").timestamp(exact ? "atClusterTime" : "afterClusterTime", collection_.time);
+    command.document("readConcern", concern);
+    return command;
+  }
+
+  /// Each batch is pushed, so that a new cursor can continue from the position.
+  Result<void> read_documents(bool exact) {
+    auto& intake = capture_.intake;
+    const auto resumed_id = position_.last_id;
+    Cursor cursor(capture_.connection);
+    // A range with `min` ends before the id MaxKey, and cannot begin there.
+    const bool is_at_max_key = resumed_id == max_key_id().view().bytes;
+    bool lacks_max_key = !resumed_id.empty() && !is_at_max_key;
+    previous_id_.clear();
+    FLEXI_TRY(cursor.open(find_command(exact, is_at_max_key)));
+    intake.report_connected();
+    for (bool is_first = true; !intake.stopping();) {
+      const auto batch = cursor.batch();
+      for (const auto& document : batch) {
+        const auto id = document["_id"];
+        FLEXI_TRY(capture_.server.is_router ? check_unique(id) : core::ok());
+        if (std::exchange(is_first, false) && id_bytes(id) == resumed_id) continue;
+        if (capture_.writer.add({.collection = name_, .id = id, .after = document, .cluster_time = collection_.time}) && &document != &batch.back()) continue;
+        position_.last_id = id_bytes(id);
+        if (!capture_.writer.push() || intake.stopping()) return core::ok();
+      }
+      if (!cursor.has_more() && !std::exchange(lacks_max_key, false)) return finish();
+      FLEXI_TRY(cursor.has_more() ? cursor.fetch() : cursor.open(find_command(exact, true)));
+    }
+    return core::ok();
+  }
+
+  /// Each shard enforces a unique _id only among its own documents.
+  Result<void> check_unique(const Element& id) {
+    if (const auto bytes = id_bytes(id); std::exchange(previous_id_, bytes) != bytes) return core::ok();
+    auto text = capture_.address.name_of(name_) + ": two shards have a document with the _id ";
+    append_extended_json(text, id);
+    text += ", of which a mirror can keep only one. Give one of them another _id, and reset the source";
+    if (capture_.writer.sends_control_events()) return core::unavailable(text);
+    if (!std::exchange(has_warned_, true)) capture_.intake.report_notice("warning: " + text);
+    return core::ok();
+  }
+
+  /// For check_history().
+  Result<void> mark_oplog() {
+    FLEXI_TRY(const auto server, describe_server(capture_.connection));
+    position_.oplog_time = server.majority_time;
+    return core::ok();
+  }
+
+  Result<void> finish() {
+    FLEXI_TRY(mark_oplog());
+    position_.last_id.clear();
+    collection_.state = State::following;
+    position_.in_snapshot = std::ranges::any_of(position_.collections, [](auto& each) { return each.second.needs_snapshot(); });
+    capture_.writer.push();
+    return core::ok();
+  }
+
+  Capture& capture_;
+  Position& position_;
+  const std::string name_;
+  CollectionPosition& collection_;
+  std::string previous_id_;
+  bool has_warned_ = false;
+};
 
 }  // namespace
 
-Result<void> begin_snapshot(Capture& capture) {
-  FLEXI_TRY(const auto reply, capture.connection.run(Document().int32("ping", 1)));
-  capture.position = {
-      .run = capture.position.run, .count = capture.position.count, .in_snapshot = true, .snapshot_time = reply.view()["operationTime"].timestamp()};
-  return core::ok();
-}
-
 Result<void> read_snapshot(Capture& capture) {
-  if (capture.wire_version >= kSnapshotReadsWireVersion && capture.position.snapshot_time != 0) {
-    auto exact = read_documents(capture, true);
-    if (exact || capture.connection.code() == 0) return exact;
-  }
-  return read_documents(capture, false);
+  const auto& all = capture.position.collections;
+  auto next = std::ranges::find_if(all, [](auto& each) { return each.second.state == CollectionPosition::State::copying; });
+  if (next == all.end()) next = std::ranges::find_if(all, [](auto& each) { return each.second.needs_snapshot(); });
+  if (next != all.end()) return SnapshotReader(capture, next->first).run();
+  capture.position.in_snapshot = false;
+  return core::ok();
 }
 
 }  // namespace flexi::connectors::mongodb

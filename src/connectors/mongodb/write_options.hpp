@@ -3,6 +3,8 @@
 
 #include "connectors/mongodb/connection.hpp"
 #include "core/destination.hpp"
+#include "drivers/changes/event_format.hpp"
+#include "tables/ownership.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -12,7 +14,9 @@ inline constexpr std::size_t kCommandBytes = 4 << 20;
 
 struct WriteOptions {
   std::string apply = "documents", payload{}, key{}, fractions = "double";
-  bool upsert = false;
+  bool upsert = false, create = false;
+  drivers::changes::AppliedFormat events{};
+  tables::ClearOptions clearing{};
 
   void describe(runtime::OptionVisitor& v) {
     v.field("apply", apply, "documents, or changes: messages are change events, which become upserts and deletes", {.one_of = "documents, changes"});
@@ -21,6 +25,9 @@ struct WriteOptions {
     v.field("payload", payload, "Store each message as a string in this field, so that it need not be a JSON object");
     v.field("fractions", fractions, "double: a fraction is a double if that keeps its digits; decimal: it is always a Decimal128",
             {.one_of = "double, decimal"});
+    v.field("create", create, "With apply=changes: create the source's collections and indexes, follow its migrations, and clear a collection at its snapshot");
+    events.describe(v);
+    clearing.describe(v);
   }
 };
 

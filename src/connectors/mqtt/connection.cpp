@@ -248,4 +248,6 @@ Result<void> Connection::subscribe() {
   return check(mosquitto_subscribe_v5(client_.get(), nullptr, server_.topic.c_str(), 1, MQTT_SUB_OPT_SEND_RETAIN_NEW, nullptr));
 }
 
+Result<void> Connection::unsubscribe(const std::string& filter) { return check(mosquitto_unsubscribe(client_.get(), nullptr, filter.c_str())); }
+
 }  // namespace flexi::connectors::mqtt

@@ -45,6 +45,7 @@ class Connection {
   /// Queues a message. @return its packet id; invalid_argument if this record can never be sent
   core::Result<int> publish(const std::string& topic, const core::Record& record, bool retain);
   core::Result<void> subscribe();
+  core::Result<void> unsubscribe(const std::string& filter);
 
   /// Waits until something comes, and hands over what is there.
   /// @return unavailable where the connection has ended

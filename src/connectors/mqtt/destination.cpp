@@ -7,6 +7,8 @@
 
 #include "connectors/mqtt/connection.hpp"
 #include "connectors/mqtt/mqtt.hpp"
+#include "core/destination_traits.hpp"
+#include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::mqtt {
 
@@ -28,7 +30,7 @@ struct DestinationOptions : CommonOptions {
   }
 };
 
-class MqttDestination final : public core::Destination, private Listener {
+class MqttDestination final : public core::Destination, public core::IdleResources, public drivers::FirstRunProbe, private Listener {
  public:
   MqttDestination(Server server, bool retain) : server_(std::move(server)), retain_(retain) {}
 
@@ -50,6 +52,12 @@ class MqttDestination final : public core::Destination, private Listener {
 
   std::size_t max_batch_records() const override { return kMaxRepeats; }
   Result<std::string> probe() override { return Connection::probe(server_); }
+  /// probe() changes the client id, which a server may refuse.
+  Result<std::string> probe_first_run() override {
+    FLEXI_TRY(Connection::open(server_, std::chrono::seconds(0), *this, Clock::now() + kTimeout));
+    return std::string();
+  }
+  void release() override { connection_.reset(); }
 
  private:
   struct InFlight {

@@ -47,6 +47,8 @@ FLEXI_LATE(libmosquitto, mosquitto_threaded_set);
 FLEXI_LATE(libmosquitto, mosquitto_tls_insecure_set);
 FLEXI_LATE(libmosquitto, mosquitto_tls_opts_set);
 FLEXI_LATE(libmosquitto, mosquitto_tls_set);
+FLEXI_LATE(libmosquitto, mosquitto_topic_matches_sub);
+FLEXI_LATE(libmosquitto, mosquitto_unsubscribe);
 FLEXI_LATE(libmosquitto, mosquitto_username_pw_set);
 FLEXI_LATE(libmosquitto, mosquitto_validate_utf8);
 FLEXI_LATE(libmosquitto, mosquitto_want_write);

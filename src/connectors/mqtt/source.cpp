@@ -6,6 +6,8 @@
 //
 // The checkpoint is "CLIENT_ID FILTER" once the subscription's retained messages are committed, and "-" after the session was lost.
 // MQTT 3.1.1 sends retained messages at every SUBSCRIBE; the checkpoint identifies those repeats.
+//
+// A session that the user names outlives a change of topic, with its subscriptions. Their messages are acknowledged and skipped.
 
 #include <utility>
 
@@ -32,17 +34,37 @@ struct SourceOptions : CommonOptions {
   }
 };
 
+/// What the topics of a subscription's messages match. Empty: unknown, because servers have their own prefixes, such as $queue/.
+std::string delivered_filter(const std::string& filter) {
+  constexpr std::string_view kShared = "$share/";
+  if (filter.starts_with(kShared)) return filter.substr(filter.find('/', kShared.size()) + 1);
+  return filter.starts_with('$') && !filter.starts_with("$SYS/") ? "" : filter;
+}
+
+/// MQTT cannot list a session's subscriptions, so this ends the likely ones: the topic, and each level above it with a #.
+Result<void> unsubscribe_from(Connection& connection, const std::string& topic) {
+  for (auto slash = topic.find('/'); slash != topic.npos; slash = topic.find('/', slash + 1)) {
+    FLEXI_TRY(connection.unsubscribe(topic.substr(0, slash) + "/#"));
+  }
+  FLEXI_TRY(connection.unsubscribe(topic));
+  return topic.starts_with('$') ? core::ok() : connection.unsubscribe("#");
+}
+
 /// Reads over one connection.
 class Subscriber final : private Listener {
  public:
-  Subscriber(const Server& server, core::Intake& intake)
-      : server_(server), intake_(intake), subscription_(server.client_id + " " + server.topic),
+  /// @param filter messages that do not match it are skipped; empty: none are
+  Subscriber(const Server& server, std::string filter, core::Intake& intake)
+      : server_(server), intake_(intake), filter_(std::move(filter)), subscription_(server.client_id + " " + server.topic),
         has_wildcards_(server.topic.find_first_of("+#") != std::string::npos) {}
 
   Result<void> run(std::chrono::seconds session_expiry) {
     FLEXI_TRY(const auto connection, Connection::open(server_, session_expiry, *this, Clock::now() + kOpenTimeout));
     FLEXI_TRY(connection->subscribe());
     for (int idle_reads = 0; commit();) {
+      if (!former_topic_.empty()) {
+        FLEXI_TRY(unsubscribe_from(*connection, std::exchange(former_topic_, {})));
+      }
       FLEXI_TRY(connection->write());
       if (intake_.stopping()) break;
       idle_ = true;
@@ -80,12 +102,23 @@ class Subscriber final : private Listener {
   void on_message(const mosquitto_message& message, const mosquitto_property* properties) override {
     idle_ = false;
     if (dropped_ || (message.retain && skip_retained_ && subscribed_)) return;
+    if (skip_former_topic(message.topic)) return;
     if (!message.retain) finish_retained();
     auto record = properties_.read(properties);
     record.value = std::string_view(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
     if (has_wildcards_ && !record.key) record.key = message.topic;
     unpushed_ = true;
     if (!intake_.add(record, {.topic = message.topic})) push();
+  }
+
+  bool skip_former_topic(const char* topic) {
+    bool matches = true;
+    if (filter_.empty() || mosquitto_topic_matches_sub(filter_.c_str(), topic, &matches) != MOSQ_ERR_SUCCESS || matches) return false;
+    if (std::exchange(has_skipped_, true)) return true;
+    former_topic_ = topic;
+    intake_.report_notice("warning: " + server_.name + ": messages of other topics, such as " + former_topic_ + ", are skipped: the session " +
+                          server_.client_id + " has an earlier subscription (use one client_id for each topic)");
+    return true;
   }
 
   /// Retained messages directly follow the SUBACK. Silence or a live message marks their end.
@@ -109,24 +142,28 @@ class Subscriber final : private Listener {
 
   const Server& server_;
   core::Intake& intake_;
-  const std::string subscription_;
+  const std::string filter_, subscription_;
   const bool has_wildcards_;
   PropertyReader properties_;
   std::string_view checkpoint_;  ///< for the next push
   bool subscribed_ = false, has_retained_ = false, skip_retained_ = false;
+  std::string former_topic_;  ///< to unsubscribe from
+  bool has_skipped_ = false;
   bool idle_ = false, unpushed_ = false, dropped_ = false;
 };
 
 class MqttSource final : public core::Source {
  public:
-  MqttSource(Server server, std::chrono::seconds session_expiry) : server_(std::move(server)), session_expiry_(session_expiry) {}
+  MqttSource(Server server, std::string filter, std::chrono::seconds session_expiry)
+      : server_(std::move(server)), filter_(std::move(filter)), session_expiry_(session_expiry) {}
 
-  Result<void> run(core::Intake& intake) override { return Subscriber(server_, intake).run(session_expiry_); }
+  Result<void> run(core::Intake& intake) override { return Subscriber(server_, filter_, intake).run(session_expiry_); }
   bool redelivers() const override { return true; }
   Result<std::string> probe() override { return Connection::probe(server_); }
 
  private:
   const Server server_;
+  const std::string filter_;
   const std::chrono::seconds session_expiry_;
 };
 
@@ -147,7 +184,9 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   if (server.client_id.empty()) return from.wrong("option client_id is empty: the server needs it to resume the session");
   if (mosquitto_sub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS)
     return from.wrong("is not a topic filter: + matches one level, as in sensors/+/kitchen, and a final # matches all remaining levels");
-  return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(std::move(server), std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
+  auto filter = from.option("client_id").empty() ? "" : delivered_filter(server.topic);
+  return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(std::move(server), std::move(filter),
+                                                                    std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
 }
 
 }  // namespace flexi::connectors::mqtt

@@ -140,7 +140,8 @@ Result<StreamInfo> JetStreamApi::stream_info(const std::string& stream) {
           std::min(free("/config/max_msgs", "/state/messages"), limits_subjects ? free("/config/max_msgs_per_subject", "/state/messages") : kUnlimited),
       .free_bytes = free("/config/max_bytes", "/state/bytes"),
       .keeps_history = text_at(reply, "/config/retention") == "limits" && number_at(reply, "/config/max_msgs_per_subject") == 0,
-      .ignores_consumers = text_at(reply, "/config/retention") == "limits"};
+      .ignores_consumers = text_at(reply, "/config/retention") == "limits",
+      .needs_interest = text_at(reply, "/config/retention") == "interest"};
 }
 
 Result<ConsumerInfo> JetStreamApi::consumer_info(const std::string& stream, const std::string& name) {

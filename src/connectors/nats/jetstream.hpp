@@ -28,6 +28,7 @@ struct StreamInfo {
   bool keeps_history = false;                                         ///< neither an acknowledgement nor a newer message of the subject removes a message
 
   bool ignores_consumers = false;                                     ///< its retention is by limits alone
+  bool needs_interest = false;  ///< it keeps messages only for the consumers that exist
   bool can_fill_up() const { return free_messages != kUnlimited || free_bytes != kUnlimited; }
 };
 

@@ -7,6 +7,8 @@
 #include "connectors/nats/nats.hpp"
 #include "connectors/nats/redelivery.hpp"
 #include "connectors/nats/stream_reader.hpp"
+#include "core/destination.hpp"
+#include "drivers/endpoint/first_run.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::nats {
@@ -39,7 +41,7 @@ std::string default_group(const std::string& reader, std::string_view subject) {
   return name;
 }
 
-class NatsSource final : public core::Source {
+class NatsSource final : public core::Source, public drivers::QueueReader {
  public:
   NatsSource(Server server, SourceOptions options, Ownership ownership) : server_(std::move(server)), options_(std::move(options)), ownership_(ownership) {}
 
@@ -49,6 +51,17 @@ class NatsSource final : public core::Source {
   }
 
   bool redelivers() const override { return true; }
+
+  Result<bool> can_start_later() override {
+    const auto deadline = Clock::now() + core::Destination::kTimeout;
+    Client client(server_);
+    FLEXI_TRY(client.connect(deadline));
+    JetStreamApi api(client, deadline);
+    FLEXI_TRY(const auto name, api.find_stream({}));
+    if (name.empty()) return false;
+    FLEXI_TRY(const auto stream, api.stream_info(name));
+    return (options_.begin != "latest" && !stream.needs_interest) || api.consumer_info(name, options_.group).has_value();
+  }
 
   Result<std::string> probe() override {
     return probe_subject(server_, [this](JetStreamApi& api, const std::string& name, const StreamInfo& stream) -> Result<std::string> {

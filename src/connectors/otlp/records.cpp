@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/otlp/records.hpp"
 
-#include <google/protobuf/util/json_util.h>
-
 #include <cmath>
 
+#include "connectors/otlp/request_parser.hpp"
 #include "core/timestamp.hpp"
 #include "formats/logs/log_text.hpp"
 #include "opentelemetry/logs.pb.h"
@@ -100,21 +99,6 @@ std::string body_text(const wire::Value& body) {
   JsonWriter json;
   write_value(json, body);
   return json.take();
-}
-
-core::Result<void> parse_request(std::string_view bytes, Encoding encoding, wire::ExportRequest& request) {
-  if (encoding == Encoding::protobuf) {
-    if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return core::invalid_argument("the body is not an ExportLogsServiceRequest");
-    return core::ok();
-  }
-  google::protobuf::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  const auto status = google::protobuf::util::JsonStringToMessage({bytes.data(), bytes.size()}, &request, options);
-  if (!status.ok()) return core::invalid_argument("the body is not an ExportLogsServiceRequest in JSON: " + std::string(status.message()).substr(0, 200));
-  // Unknown fields are ignored, so anything else would be accepted and dropped.
-  if (request.resource_logs().empty() && bytes.find('"') != bytes.npos && bytes.find("\"resourceLogs\"") == bytes.npos)
-    return core::invalid_argument("the body has no resourceLogs");
-  return core::ok();
 }
 
 }  // namespace

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <unordered_set>
+#include <map>
 
 #include "connectors/postgres/change_converter.hpp"
-#include "connectors/postgres/column_arrays.hpp"
-#include "connectors/postgres/keyless_change.hpp"
+#include "connectors/postgres/pending_changes.hpp"
 #include "connectors/postgres/trigger_policy.hpp"
+#include "drivers/changes/change_event.hpp"
 
 namespace flexi::connectors::postgres {
 
-/// Turns change events into statements. Consecutive changes of one kind, table and set of columns are one statement.
+/// Turns change events into statements. Where nothing can observe their order within a transaction, the changes of each table are sent together.
 /// Lifetime/threads: one thread; the arguments of the constructor outlive it
 class ChangeApplier {
  public:
@@ -18,46 +18,61 @@ class ChangeApplier {
 
   /// @param address without a table, each event goes to the table of its own name
   /// @param cursor null without a journal
-  ChangeApplier(const TableAddress& address, pg::BlockingConnection& connection, const WriteOptions& options, TriggerPolicy& triggers, const CursorRow* cursor)
-      : address_(address), connection_(connection), triggers_(triggers), cursor_(cursor), converter_(options) {}
+  ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers, const CursorRow* cursor)
+      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), parser_(options.events), converter_(options) {}
 
   /// Within a transaction, applies the first records.
-  /// @return how many, or 0 if a truncate needs further transactions; invalid_argument if one of them is refused; any other error concerns the destination
+  /// @return how many, or 0 if the first is a truncate that is not finished; invalid_argument if one of them is refused; any other error concerns the destination
   core::Result<std::size_t> apply(std::span<const core::Outgoing> records);
 
- private:
-  /// Changes that are not sent yet.
-  struct Run {
-    const Mirror* mirror;
-    bool removes;
-    Target target;
-    std::vector<const Column*> columns, reset;
-    ColumnArrays arrays;
-    std::unordered_set<std::string> keys{};  ///< one statement cannot update a row twice
+  /// What has ended the last apply().
+  struct Obstacle {
+    std::string table{}, sqlstate{};
+    bool is_passed = false;  ///< the next attempt uses another statement
   };
+  const Obstacle& obstacle() const { return obstacle_; }
+  /// The oids of the tables that it has written lately.
+  std::vector<std::int64_t> tables() const;
+  void forget_definitions() { described_at_ = {}; }
 
+ private:
   /// These two return false if the table is not empty yet.
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
-  core::Result<void> add_keyless(const KeylessChange& change, bool is_replay);
+  core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, bool is_replay);
   core::Result<const Mirror*> mirror_of(const drivers::changes::ChangeEvent& event);
-  core::Result<void> extend_run(const Mirror& mirror, bool removes);
-  core::Result<void> send_run();
+  core::Result<void> enqueue(const Mirror& mirror, PendingChanges::Operation operation);
+  /// For the converted row. @param is_new no row has its key, unless another flow or snapshot has written it
+  PendingChanges::Operation write_operation(const Mirror& mirror, bool is_new) const;
+  /// Sends at least the changes that must precede a statement on this table.
+  core::Result<void> flush(const Mirror& mirror);
+  core::Result<void> flush_all();
+  core::Result<void> send(const Mirror& mirror, PendingChanges& changes);
+  /// Also takes the snapshot rows at the start of `following`, which it converts while the server stores the earlier ones. @return how many
+  core::Result<std::size_t> copy(const Mirror& mirror, PendingChanges& changes, std::span<const core::Outgoing> following);
+  /// Starts that for the last table, once it has a chunk of rows.
+  core::Result<std::size_t> copy_snapshot(std::span<const core::Outgoing> following);
+  /// Runs no statement. @return false: it is not a further snapshot row of the last table
+  bool add_snapshot_row(const core::Outgoing& outgoing, PendingChanges& changes);
+  core::Error explain(const Mirror& mirror, const Target& target, std::string sqlstate, core::Error error);
   core::Result<void> update_partly(const Mirror& mirror, bool is_insert);
   core::Result<pg::Rows> execute(const Mirror& mirror, const Target& target, const std::string& sql, const std::vector<pg::Value>& values);
 
   const TableAddress& address_;
-  pg::BlockingConnection& connection_;
+  Table& home_;  ///< has the connection of the current delivery
+  const WriteOptions& options_;
   TriggerPolicy& triggers_;
   const CursorRow* const cursor_;
   drivers::changes::ChangeParser parser_;
-  KeylessParser keyless_parser_;
   ChangeConverter converter_;
   std::map<std::pair<std::string, std::string>, Mirror> mirrors_;  ///< by the events' schema and table
   std::chrono::steady_clock::time_point described_at_{}, deadline_{};
   std::map<const Mirror*, std::string> checked_snapshots_;  ///< their LSNs, in this transaction
-  std::optional<Run> run_;
+  std::map<const Mirror*, PendingChanges> pending_;
+  decltype(mirrors_)::const_pointer last_mirror_ = nullptr;
+  std::set<std::string> tables_with_duplicates_;  ///< COPY has met a known key
+  Obstacle obstacle_;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -2,12 +2,9 @@
 #include "connectors/postgres/change_converter.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <ctime>
 
-#include "runtime/text/base64.hpp"
-#include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
+#include "tables/document_key.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -17,7 +14,7 @@ using runtime::JsonMember;
 
 namespace {
 
-bool is_json_column(const Column& column) { return column.base_type == "json" || column.base_type == "jsonb"; }
+bool is_json_column(const Column& column) { return column.category == 'U' && (column.base_type == "json" || column.base_type == "jsonb"); }
 
 core::Error missing_column(const Mirror& mirror, std::string_view name) {
   return core::not_found("the table " + mirror.address.table + " has no column \"" + std::string(name) + "\". Changes wait until you add it: ALTER TABLE " +
@@ -54,26 +51,12 @@ core::Error narrow_column(const Mirror& mirror, const Column& column, const Valu
                          " TYPE …");
 }
 
-/// For dates outside 1970 to 9999, which Extended JSON writes as milliseconds.
-std::string timestamp_of_milliseconds(std::string_view digits) {
-  std::int64_t count = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), count);
-  const auto fraction = (count % 1000 + 1000) % 1000;
-  const std::time_t seconds = count / 1000 - (count % 1000 < 0);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  const int year = parts.tm_year + 1900;
-  char text[96];
-  std::snprintf(text, sizeof text, "%04d-%02d-%02d %02d:%02d:%02d.%03d+00%s", year > 0 ? year : 1 - year, parts.tm_mon + 1, parts.tm_mday, parts.tm_hour,
-                parts.tm_min, parts.tm_sec, static_cast<int>(fraction), year > 0 ? "" : " BC");
-  return text;
-}
-
 }  // namespace
 
 Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mirror) {
   auto& [target, row, reset] = change_;
   target.key.clear(), row.columns.clear(), row.cells.clear(), reset.clear(), texts_.clear();
+  document_column_ = document_option_.empty() ? mirror.document : document_option_;
   FLEXI_TRY(add_key(event, mirror));
   if (event.kind == ChangeEvent::Kind::remove) return event.is_document ? core::ok() : check_limits(row, mirror);
   FLEXI_TRY(add_fields(event, mirror));
@@ -90,7 +73,8 @@ Result<void> ChangeConverter::add_key(const ChangeEvent& event, const Mirror& mi
     if (!column && field.name == "_id" && mirror.primary_key.size() == 1) column = mirror.definition.find(mirror.primary_key.front());
     if (!column) return unmatched_field(mirror, event, field.name);
     change_.target.key.push_back(column);
-    FLEXI_TRY(add_cell(*column, cell_of(field, *column)));
+    const bool is_document_key = event.is_document && !mirror.document.empty() && column->is_string();
+    FLEXI_TRY(is_document_key ? add_cell(*column, keep(tables::document_key(field))) : add_value(event, field, *column));
   }
   return core::ok();
 }
@@ -107,13 +91,14 @@ Result<void> ChangeConverter::check_limits(const Row& row, const Mirror& mirror)
 }
 
 Result<void> ChangeConverter::add_fields(const ChangeEvent& event, const Mirror& mirror) {
+  if (!mirror.document.empty() && mirror.definition.columns.size() == 2) return core::ok();
   for (const auto& field : event.after) {
     if (std::ranges::count(event.key, field.name, &JsonMember::name) > 0) continue;
     const auto* column = mirror.definition.find_similar(field.name);
     if (!column && document_column_.empty()) return unmatched_field(mirror, event, field.name);
     if (!column || column->name == document_column_ || (column->is_generated && !column->is_identity)) continue;
     const bool is_json_null = std::ranges::count(event.json_nulls, field.name) > 0 && is_json_column(*column);
-    FLEXI_TRY(add_cell(*column, is_json_null ? Cell("null") : cell_of(field, *column)));
+    FLEXI_TRY(is_json_null ? add_cell(*column, "null") : add_value(event, field, *column));
   }
   return core::ok();
 }
@@ -138,26 +123,19 @@ Result<void> ChangeConverter::add_cell(const Column& column, Cell cell) {
   return core::ok();
 }
 
+Result<void> ChangeConverter::add_value(const ChangeEvent& event, const JsonMember& field, const Column& column) {
+  if (!event.foreign) return add_cell(column, cell_of(field, column));
+  FLEXI_TRY(auto fitted, foreign_values_.fit(*event.foreign, field, {.base = column.base_type, .declared = column.declared_type}));
+  fitted.text = keep(std::string(fitted.text));
+  return add_cell(column, cell_of(fitted, column));
+}
+
 ChangeConverter::Cell ChangeConverter::cell_of(const JsonMember& field, const Column& column) {
   const bool takes_json = is_json_column(column) || column.is_structured();
   if (field.kind == JsonMember::Kind::null) return {};
   if (field.kind == JsonMember::Kind::string && takes_json) return keep(runtime::JsonWriter().value(field.text).take());
-  if (field.kind == JsonMember::Kind::object && !takes_json) return unwrap(field.text, column).value_or(field.text);
-  const bool is_integer = column.base_type == "integer" || column.base_type == "bigint" || column.base_type == "smallint";
-  if (is_integer && field.kind == JsonMember::Kind::scalar && field.text.ends_with(".0")) return field.text.substr(0, field.text.size() - 2);  // a whole double
+  if (auto converted = extended_json_.convert(field, column.base_type, column.is_structured())) return keep(std::move(*converted));
   return field.text;
-}
-
-ChangeConverter::Cell ChangeConverter::unwrap(std::string_view object, const Column& column) {
-  if (!outer_parser_.parse(object) || outer_parser_.members().size() != 1) return {};
-  const auto& [name, kind, text] = outer_parser_.members().front();
-  if (kind == JsonMember::Kind::string && (name == "$oid" || name == "$date" || name == "$uuid" || name.starts_with("$number"))) return keep(std::string(text));
-  if (!inner_parser_.parse(text) || inner_parser_.members().empty()) return {};
-  const auto& inner = inner_parser_.members().front();
-  if (name == "$date" && inner.name == "$numberLong") return keep(timestamp_of_milliseconds(inner.text));
-  const auto bytes = name == "$binary" && inner.name == "base64" ? runtime::base64_decode(inner.text) : std::nullopt;
-  if (!bytes) return {};
-  return keep((column.base_type == "uuid" ? "" : "\\x") + runtime::to_hex(*bytes));
 }
 
 }  // namespace flexi::connectors::postgres

@@ -6,6 +6,8 @@
 #include "connectors/postgres/mirror.hpp"
 #include "connectors/postgres/row_converter.hpp"
 #include "drivers/changes/change_event.hpp"
+#include "drivers/changes/foreign_values.hpp"
+#include "tables/extended_json.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -19,7 +21,7 @@ struct RowChange {
 /// Lifetime/threads: one thread
 class ChangeConverter {
  public:
-  explicit ChangeConverter(const WriteOptions& options) : document_column_(options.document), may_round_(options.round) {}
+  explicit ChangeConverter(const WriteOptions& options) : document_option_(options.document), may_round_(options.round) {}
 
   /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too narrow; invalid_argument for a wrong value
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
@@ -34,14 +36,15 @@ class ChangeConverter {
   core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> check_limits(const Row& row, const Mirror& mirror) const;
   core::Result<void> add_cell(const Column& column, Cell cell);
+  core::Result<void> add_value(const drivers::changes::ChangeEvent& event, const runtime::JsonMember& field, const Column& column);
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
-  /// The text within {"$oid": …} and the like. None for other objects.
-  Cell unwrap(std::string_view object, const Column& column);
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
 
-  const std::string document_column_;
+  const std::string document_option_;
+  std::string_view document_column_;  ///< of the current mirror
   const bool may_round_;
-  runtime::JsonMembers outer_parser_, inner_parser_;
+  tables::ExtendedJson extended_json_;
+  drivers::changes::ForeignValues foreign_values_;
   std::deque<std::string> texts_;
   RowChange change_;
 };

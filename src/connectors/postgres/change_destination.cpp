@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies change events in order, many to a transaction. A refused change aborts its transaction and is found by halving the batch.
+// With `create=yes` it then waits instead of becoming a dead letter. A migration has its own transaction and thread, and may outlast a delivery.
 // Recovery: the cursor row is written in the same transaction. Without a journal, changes are applied again, which leads to the same rows.
 // Checkpoint: "OFFSET WRITER" of the last change applied. A cursor row that is behind it shows that the database has lost commits.
 #include "connectors/postgres/change_destination.hpp"
 
+#include <atomic>
 #include <charconv>
+#include <future>
 
 #include "connectors/postgres/change_applier.hpp"
 #include "connectors/postgres/cursor_row.hpp"
 #include "connectors/postgres/fence.hpp"
+#include "connectors/postgres/migrations/migrator.hpp"
+#include "connectors/postgres/refusal.hpp"
+#include "connectors/postgres/shared_connection.hpp"
+#include "connectors/postgres/suggestions.hpp"
+#include "core/destination_traits.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -16,11 +24,18 @@ using core::Result;
 
 namespace {
 
-class ChangeDestination final : public core::Destination, public drivers::WarningReporter {
+constexpr const char* kSelectHomeSchema = R"(
+SELECT coalesce((SELECT nspname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text)),
+                (parse_ident($1))[cardinality(parse_ident($1)) - 1], current_schema()::text, 'public'))";
+
+class ChangeDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::WarningReporter {
  public:
   ChangeDestination(TableAddress address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers) {}
 
-  void report_warnings_to(Warn warn) override { triggers_.report_warnings_to(std::move(warn)); }
+  ~ChangeDestination() override { is_closing_ = true; }
+
+  bool takes_control_events() const override { return options_.create; }
+  void report_warnings_to(Warn sink) override { triggers_.report_warnings_to(warn_ = std::move(sink)); }
 
   Result<void> resume(std::string_view checkpoint) override {
     std::from_chars(checkpoint.data(), checkpoint.data() + checkpoint.size(), applied_offset_);
@@ -31,52 +46,77 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
   std::string checkpoint() const override { return applied_writer_.empty() ? "" : std::to_string(applied_offset_) + " " + applied_writer_; }
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    auto result = open(delivery.writer);
-    if (result) result = store(delivery.records);
-    else result.error().sent = core::Sent::no;
+    suspects_record_ = false;
+    auto result = migration_.valid() ? core::ok() : write(delivery);
+    if (migration_.valid()) result = await_migration(delivery.records);
+    if (result && !migration_.valid()) shared_.give_back(std::move(home_.connection));
     if (result) return result;
     close();
     result.error().kind = core::ErrorKind::unavailable;
     return result;
   }
 
+  bool suspects_record() const override { return suspects_record_; }
+  /// A mirror that skipped a change would differ from its source.
+  bool is_at_fault(const core::Outgoing&, std::span<const core::Outgoing>) override { return false; }
+
   void set_fence(std::string_view writer, std::uint64_t token) override { fence_.emplace(writer, token); }
 
   Result<std::string> probe() override {
-    const auto opened = connect_home();
+    const auto borrowed = shared_.borrow(home_.connection);
+    const auto opened = borrowed ? describe_home() : borrowed.error();
+    auto found = !opened ? opened.error() : options_.create ? triggers_.probe(*home_.connection) : std::string();
     close();
-    if (!opened) return opened.error();
-    return std::string();
+    return found;
   }
 
  private:
   static constexpr auto kTimeLimit = ChangeApplier::kStatementTimeout;
 
-  Result<void> connect_home() {
-    FLEXI_TRY(home_.connection, connect(address_));
-    if (!address_.table.empty()) {
+  void warn(const std::string& warning) {
+    if (warn_ && std::exchange(last_warning_, warning) != warning) warn_(address_.name + ": " + warning);
+  }
+
+  Result<void> write(const core::Delivery& delivery) {
+    context_.action = delivery.action;
+    if (auto opened = open(delivery.writer); !opened) {
+      opened.error().sent = core::Sent::no;
+      return opened;
+    }
+    FLEXI_TRY(store(delivery.records));
+    const auto is_replay = [](auto& record) { return record.stored && record.by_id && !record.id_from_caller; };
+    if (cursor_ && std::ranges::any_of(delivery.records, is_replay))
+      warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a replay, run `flexiconnect verify`");
+    if (!options_.create)
+      for (const auto table : applier_->tables()) registration_.note(*home_.connection, table, delivery.label);
+    return core::ok();
+  }
+
+  Result<void> describe_home() {
+    if (!address_.table.empty() && !options_.create) {
       auto described = home_.describe(address_);
       if (!described && described.error().kind == core::ErrorKind::not_found)
-        described.error().message = address_.name + ": there is no such table. Create it with the columns and the key of the changes' source";
+        described.error().message = address_.name + ": there is no such table" + suggest_table(*home_.connection, address_) +
+                                    ". Create it with the columns and the key of the changes' source";
       return described;
     }
-    auto schema = home_.connection->ask("SELECT coalesce(current_schema()::text, 'public')", {}, kTimeLimit);
+    auto schema = home_.connection->ask(kSelectHomeSchema, {{.null = address_.table.empty(), .bytes = address_.table}}, kTimeLimit);
     if (!schema) return about(address_, std::move(schema).error());
     home_.schema = schema.value().text(0, 0);
     return core::ok();
   }
 
   Result<void> open(std::string_view writer) {
-    if (applier_ && home_.connection->is_alive() && (cursor_ ? cursor_->writer() : "") == writer) return core::ok();
-    close();
-    FLEXI_TRY(connect_home());
+    FLEXI_TRY(const bool is_continuous, shared_.borrow(home_.connection));
+    if (applier_ && is_continuous && (cursor_ ? cursor_->writer() : "") == writer) return core::ok();
+    forget_tables();
+    FLEXI_TRY(describe_home());
     if (auto prepared = prepare(writer); !prepared) return about(address_, std::move(prepared).error());
-    applier_.emplace(address_, *home_.connection, options_, triggers_, cursor_ ? &*cursor_ : nullptr);
+    applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr);
     return core::ok();
   }
 
   Result<void> prepare(std::string_view writer) {
-    FLEXI_TRY(home_.connection->set_statement_timeout(kTimeLimit - std::chrono::milliseconds(250)));
     FLEXI_TRY(fence_ ? fence_->claim(home_, false) : core::ok());
     if (!writer.empty()) {
       FLEXI_TRY(cursor_, CursorRow::load(home_, writer));
@@ -85,9 +125,14 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
   }
 
   void close() {
+    shared_.discard(std::move(home_.connection));
+    forget_tables();
+  }
+
+  void forget_tables() {
     applier_.reset();
     cursor_.reset();
-    home_ = {};
+    home_ = {.connection = std::move(home_.connection)};
   }
 
   void mark_stored(core::Outgoing& outgoing) {
@@ -99,9 +144,17 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
   Result<void> store(std::span<core::Outgoing> records) {
     for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1)) mark_stored(records.front());
+    if (!records.empty() && records.front().is_control) {
+      FLEXI_TRY(auto event, tables::ControlEvent::of(records.front()));
+      return start_migration(&records.front(), [event = std::move(event)](Migrator& migrator) { return migrator.apply(event); });
+    }
     while (!records.empty()) {
       const auto part = records.first(std::min(records.size(), transaction_records_));
       auto applied = apply_in_transaction(part);
+      const auto obstacle = applier_->obstacle();
+      if (!applied && obstacle.is_passed && applied.error().kind == core::ErrorKind::invalid_argument) continue;
+      if (applied && applied.value() == 0 && options_.create)
+        return start_migration(&part.front(), [obstacle](Migrator& migrator) { return migrator.truncate(obstacle.table); });
       if (applied && applied.value() == 0)
         return about(address_, core::unavailable("a large table that foreign keys refer to is being emptied in several steps"));
       if (applied) {
@@ -110,14 +163,57 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
         break;
       }
       const bool is_refused = applied.error().kind == core::ErrorKind::invalid_argument;
+      if (options_.create && !obstacle.sqlstate.empty() && (is_refused ? part.size() == 1 : applied.error().kind == core::ErrorKind::conflict))
+        return start_migration(nullptr, [obstacle, error = applied.error()](Migrator& migrator) {
+          return migrator.repair(obstacle.table, obstacle.sqlstate, error);
+        });
       transaction_records_ = std::max<std::size_t>(part.size() / 2, 1);
       // A conflict asks for another key, so the changes that need the present one are applied first.
       if (applied.error().kind == core::ErrorKind::conflict && part.size() > 1) continue;
-      if (!is_refused) return about(address_, std::move(applied).error());
+      suspects_record_ = applied.error().kind != core::ErrorKind::conflict && (may_concern_one_record(obstacle.sqlstate) || home_.connection->is_broken());
+      if (!is_refused || (options_.create && part.size() == 1)) return about(address_, std::move(applied).error());
       if (part.size() > 1) continue;
       part.front().reject(std::move(applied).error());
       break;
     }
+    return core::ok();
+  }
+
+  using Work = std::function<Result<void>(Migrator&)>;
+  using Warnings = std::vector<std::string>;
+
+  /// @param finished the record that is stored once it commits; null: none
+  Result<void> start_migration(const core::Outgoing* finished, Work work) {
+    applier_->forget_definitions();
+    migrated_offset_ = finished ? std::optional(finished->offset) : std::nullopt;
+    FLEXI_TRY(begin());
+    FLEXI_TRY(fence_ ? fence_->check(home_) : core::ok());
+    FLEXI_TRY(finished && cursor_ ? cursor_->advance(home_, {finished, 1}) : core::ok());
+    migration_ = std::async(std::launch::async, &ChangeDestination::migrate, this, std::move(work));
+    return core::ok();
+  }
+
+  Result<Warnings> migrate(const Work& work) {
+    DdlSession session(*home_.connection);
+    FLEXI_TRY(home_.connection->run(DdlSession::kSettings, kTimeLimit));
+    FLEXI_TRY(context_.ignores_foreign_keys, session.is_true("current_setting('session_replication_role') = 'replica'"));
+    FLEXI_TRY(auto registry, TableRegistry::open(session, context_.schema = home_.schema));
+    Migrator migrator(session, std::move(registry), context_);
+    FLEXI_TRY(work(migrator));
+    FLEXI_TRY(session.run("COMMIT"));
+    return std::move(session.warnings);
+  }
+
+  Result<void> await_migration(std::span<core::Outgoing> records) {
+    if (migration_.wait_for(std::chrono::seconds(1)) == std::future_status::timeout) return core::ok();
+    auto warnings = migration_.get();
+    if (!warnings) {
+      context_.refused_statements.clear();  // they have not been reported
+      return about(address_, std::move(warnings).error());
+    }
+    for (const auto& warning : warnings.value()) warn(warning);
+    if (const auto finished = std::ranges::find_if(records, [this](auto& each) { return each.offset == migrated_offset_; }); finished != records.end())
+      mark_stored(*finished);
     return core::ok();
   }
 
@@ -157,11 +253,21 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
   TriggerPolicy triggers_;
   std::string applied_writer_;
   std::uint64_t applied_offset_ = 0;
+  bool suspects_record_ = false;
+  SharedConnection shared_{address_, [this] { return is_closing_.load(); }};
   Table home_;  ///< the connection, and the schema of the cursor row
   std::optional<Fence> fence_;
   std::optional<CursorRow> cursor_;
   std::optional<ChangeApplier> applier_;
   std::size_t transaction_records_ = 1024;
+  WriterRegistration registration_;
+  Warn warn_;
+  std::string last_warning_;
+
+  Migrator::Context context_{.table = address_.plain, .clear = options_.clear};
+  std::optional<std::uint64_t> migrated_offset_;
+  std::atomic<bool> is_closing_ = false;
+  std::future<Result<Warnings>> migration_;  ///< while it is valid, its thread has the connection and the context
 };
 
 }  // namespace

@@ -9,9 +9,15 @@
 #include <optional>
 
 #include "connectors/postgres/change_destination.hpp"
+#include "connectors/postgres/driver_options.hpp"
 #include "connectors/postgres/inserter.hpp"
+#include "connectors/postgres/migrations/table_registry.hpp"
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/postgres/refusal.hpp"
+#include "connectors/postgres/rows/table_builder.hpp"
+#include "connectors/postgres/shared_connection.hpp"
+#include "connectors/postgres/suggestions.hpp"
+#include "core/destination_traits.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -21,23 +27,34 @@ namespace {
 
 /// No transaction is started after this much of a delivery, and a transaction that takes longer does not grow.
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
-/// The server gives up first, so that abandoned statements do not pile up behind a lock.
-constexpr std::chrono::milliseconds kServerTimeout = Inserter::kStatementTimeout - std::chrono::milliseconds(250);
 
-class TableDestination final : public core::Destination {
+class TableDestination final : public core::Destination, public core::RecordDiagnosis {
  public:
-  TableDestination(TableAddress address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)) {}
+  TableDestination(TableAddress address, WriteOptions options, TableBuilder::Roles roles)
+      : address_(std::move(address)), options_(std::move(options)), roles_(roles) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    auto result = open();
-    if (result) result = claim_fence();
-    if (result) result = load_cursor(delivery.writer);
-    if (result) result = store(delivery.records);
-    else result.error().sent = core::Sent::no;
-    if (result) return result;
+    suspects_record_ = false;
+    auto result = write(delivery);
+    if (result) {
+      shared_.give_back(std::move(table_.connection));
+      return result;
+    }
     close();
     result.error().kind = core::ErrorKind::unavailable;
     return result;
+  }
+
+  bool suspects_record() const override { return suspects_record_; }
+
+  /// Tries a later record and then this one, in transactions that are rolled back.
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
+    const auto deadline = Clock::now() + kTimeSlice;
+    const auto is_taken = [&](const core::Outgoing& other) { return Clock::now() < deadline && inserter_->rehearse(other).has_value(); };
+    const bool is_culprit = open() && inserter_ && claim_fence() && std::ranges::any_of(following, is_taken) && !inserter_->rehearse(record) &&
+                            may_concern_one_record(inserter_->sqlstate());
+    close();
+    return is_culprit;
   }
 
   void set_fence(std::string_view writer, std::uint64_t token) override { fence_.emplace(writer, token); }
@@ -45,20 +62,68 @@ class TableDestination final : public core::Destination {
 
   Result<std::string> probe() override {
     const auto opened = open();
+    const bool exists = inserter_.has_value();
     close();
     if (!opened) return opened.error();
-    return std::string();
+    return std::string(exists ? "" : "as a new table");
   }
 
  private:
   using Clock = std::chrono::steady_clock;
 
+  Result<void> write(const core::Delivery& delivery) {
+    auto result = open();
+    if (result && !inserter_) result = create_table(delivery);
+    if (result && !inserter_) return result;
+    if (result) result = claim_fence();
+    if (result) result = load_cursor(delivery.writer);
+    if (result) result = store(delivery.records);
+    else result.error().sent = core::Sent::no;
+    if (result) registration_.note(*table_.connection, table_.oid, delivery.label);
+    return result;
+  }
+
+  /// Leaves no inserter if the table has yet to be created.
   Result<void> open() {
-    if (inserter_ && table_.connection->is_alive()) return core::ok();
-    close();
-    FLEXI_TRY(table_, Table::open(address_));
-    if (auto set = table_.connection->set_statement_timeout(kServerTimeout); !set) return about(address_, std::move(set).error());
-    return prepare();
+    FLEXI_TRY(const bool is_continuous, shared_.borrow(table_.connection));
+    if (is_continuous) return core::ok();
+    forget_table();
+    if (options_.create) builder_.emplace(address_, options_, table_);
+    FLEXI_TRY(describe());
+    return table_.oid == 0 ? core::ok() : prepare();
+  }
+
+  Result<void> describe() {
+    auto described = builder_ ? builder_->describe() : table_.describe(address_);
+    if (!described && described.error().kind == core::ErrorKind::not_found)
+      described.error().message.insert(address_.name.size() + 2, "?create=yes is not set, and ");
+    return described ? described : with_suggested_table(described.error(), *table_.connection, address_);
+  }
+
+  /// Rejects the first record instead, if no table can be derived from it.
+  Result<void> create_table(const core::Delivery& delivery) {
+    auto roles = roles_;
+    roles.id |= delivery.writer.empty() && options_.upsert.empty() && options_.id != WriteOptions::kNoId;
+    FLEXI_TRY(auto created, builder_->create(delivery.records, roles));
+    if (!created.refusal) return prepare();
+    delivery.records.front().reject(std::move(*created.refusal));
+    return core::ok();
+  }
+
+  /// Alters the table as the records require. @return those that it takes; none if the first is rejected
+  Result<std::span<core::Outgoing>> fit_table(std::span<core::Outgoing> records) {
+    if (!builder_ || inserter_->target().payload) return records;
+    FLEXI_TRY(auto fit, builder_->fit(records));
+    FLEXI_TRY(fit.is_described_again ? prepare_again() : core::ok());
+    if (fit.refusal) records.front().reject(std::move(*fit.refusal));
+    return records.first(fit.count);
+  }
+
+  Result<void> prepare_again() {
+    const bool needed_cursor = inserter_->target().needs_cursor();
+    FLEXI_TRY(prepare());
+    if (inserter_->target().needs_cursor() != needed_cursor) return core::unavailable(address_.name + ": its column for message ids has changed");
+    return core::ok();
   }
 
   Result<void> prepare() {
@@ -68,9 +133,15 @@ class TableDestination final : public core::Destination {
   }
 
   void close() {
+    shared_.discard(std::move(table_.connection));
+    forget_table();
+  }
+
+  void forget_table() {
     inserter_.reset();
+    builder_.reset();
     cursor_.reset();
-    table_ = {};
+    table_ = {.connection = std::move(table_.connection)};
     is_claimed_ = false;
   }
 
@@ -98,11 +169,8 @@ class TableDestination final : public core::Destination {
   Result<bool> describe_again(const core::Error& error, bool described) {
     if (described || (error.kind != core::ErrorKind::not_found && Clock::now() < described_at_ + kTimeSlice)) return false;
     described_at_ = Clock::now();
-    const bool needed_cursor = inserter_->target().needs_cursor();
-    inserter_.reset();
-    FLEXI_TRY(table_.describe(address_));
-    FLEXI_TRY(prepare());
-    if (inserter_->target().needs_cursor() != needed_cursor) return core::unavailable(address_.name + ": its column for message ids has changed");
+    FLEXI_TRY(describe());
+    FLEXI_TRY(prepare_again());
     return true;
   }
 
@@ -111,9 +179,10 @@ class TableDestination final : public core::Destination {
     auto rest = records;
     for (; cursor_ && !rest.empty() && cursor_->covers(rest.front()); rest = rest.subspan(1)) rest.front().stored = true;
     for (bool described = false; !rest.empty() && (rest.size() == records.size() || Clock::now() < deadline);) {
-      const auto part = rest.first(std::min(rest.size(), transaction_records_));
+      FLEXI_TRY(const auto part, fit_table(rest.first(std::min(rest.size(), transaction_records_))));
+      if (part.empty()) break;
       const auto start = Clock::now();
-      auto inserted = inserter_->insert(part, cursor_ ? &*cursor_ : nullptr);
+      auto inserted = inserter_->insert(part, cursor_ ? &*cursor_ : nullptr, builder_ ? &builder_->guard() : nullptr);
       const bool slow = Clock::now() - start > kTimeSlice;
       if (inserted) {
         for (auto& outgoing : part.first(inserted.value())) outgoing.stored = true;
@@ -122,8 +191,14 @@ class TableDestination final : public core::Destination {
         if (!slow) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
         continue;
       }
+      if (inserter_->is_outdated() && Clock::now() < deadline + kTimeSlice) {
+        FLEXI_TRY(describe());
+        FLEXI_TRY(prepare_again());
+        continue;
+      }
       if (!concerns_one_record(inserter_->sqlstate())) {
         if (slow) transaction_records_ = part.size() / 16 + 1;
+        suspects_record_ = may_concern_one_record(inserter_->sqlstate()) || table_.connection->is_broken();
         return inserted.error();
       }
       FLEXI_TRY(const bool fresh, describe_again(inserted.error(), described));
@@ -141,9 +216,13 @@ class TableDestination final : public core::Destination {
 
   const TableAddress address_;
   const WriteOptions options_;
+  const TableBuilder::Roles roles_;
+  SharedConnection shared_{address_};
   Table table_;
+  std::optional<TableBuilder> builder_;
+  WriterRegistration registration_;
   std::optional<Fence> fence_;
-  bool is_claimed_ = false;
+  bool is_claimed_ = false, suspects_record_ = false;
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};
@@ -155,13 +234,17 @@ class TableDestination final : public core::Destination {
 
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   WriteOptions options;
-  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  FLEXI_TRY(read_own_options(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (options.apply == "changes") return make_change_destination(to, options);
+  if (!to.option("events").empty()) return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
   if (!options.document.empty()) return to.wrong("option document requires apply=changes");
   if (options.triggers != "auto" || options.round) return to.wrong("the options triggers and round require apply=changes");
+  if (!to.option("own").empty() || !to.option("truncate").empty()) return to.wrong("the options own and truncate require apply=changes");
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
-  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options)));
+  const auto names_column = [&to](std::string_view option) { return !to.option(option).empty() && to.option(option) != "none"; };
+  const TableBuilder::Roles roles{.id = names_column("id"), .payload = names_column("payload") && options.upsert.empty()};
+  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options), roles));
 }
 
 }  // namespace flexi::connectors::postgres

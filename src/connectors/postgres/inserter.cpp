@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <unordered_set>
+#include <utility>
 
 #include "connectors/postgres/column_arrays.hpp"
 #include "connectors/postgres/refusal.hpp"
@@ -17,6 +18,7 @@ using pg::quoted_name;
 namespace {
 
 constexpr std::size_t kMinCopyRecords = 64;  ///< COPY costs an additional round trip
+constexpr std::size_t kMinCopyRecordsInPipeline = 256, kMaxPipelineLength = 512;
 constexpr std::chrono::seconds kMaxTransactionTime{1};
 constexpr std::string_view kUniqueViolation = "23505", kDataException = "22000";
 
@@ -25,21 +27,6 @@ std::string key_of(const Row& row, const Target& target) {
   for (std::size_t i = 0; i < row.columns.size(); ++i)
     if (std::ranges::count(target.key, row.columns[i]) > 0) core::append_sized(key, row.cells[i].value_or(""));
   return key;
-}
-
-/// Appends a field in COPY's text format.
-void append_copy_field(std::string& out, std::string_view text, char terminator) {
-  unsigned char needs_escapes = 0;
-  for (const unsigned char c : text) needs_escapes |= (c == '\\') | (c <= '\r');  // branch-free, so that it is vectorised
-  if (!needs_escapes) {
-    out += text;
-  } else {
-    for (const char c : text) {
-      if (c == '\\' || c == '\t' || c == '\n' || c == '\r') out += '\\';
-      out += c == '\t' ? 't' : c == '\n' ? 'n' : c == '\r' ? 'r' : c;
-    }
-  }
-  out += terminator;
 }
 
 }  // namespace
@@ -52,25 +39,49 @@ Result<void> Inserter::check_table() {
   return core::ok();
 }
 
-Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor) {
-  for (;;) {
+Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor, const DefinitionGuard* guard) {
+  for (is_retry_ = false;; is_retry_ = true) {
     skipped_ = 0;
+    is_outdated_ = false;
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
     if (!converted) return sqlstate_ = kDataException, converted.error();
-    const bool in_transaction = records.size() > 1 || cursor || fence_, copies = !expects_duplicates_;
+    const bool in_transaction = records.size() > 1 || cursor || fence_ || guard;
+    has_copied_ = false;
     if (in_transaction) {
-      auto begun = table_.connection->run(std::string("BEGIN; SELECT ") + kDurableCommit, kStatementTimeout);
-      if (!begun) return explain(std::move(begun).error());
+      FLEXI_TRY(begin(guard));
     }
     auto inserted = insert_runs(records, cursor);
     if (in_transaction && !table_.connection->is_broken()) {
       FLEXI_TRY(execute(inserted ? "COMMIT" : "ROLLBACK"));
     }
     // COPY is faster than ON CONFLICT, but one known id or key aborts it.
-    if (inserted || sqlstate_ != kUniqueViolation || cursor || !copies || records.size() < kMinCopyRecords) return inserted;
+    if (inserted || sqlstate_ != kUniqueViolation || cursor || !has_copied_) return inserted;
     expects_duplicates_ = true;
   }
+}
+
+Result<void> Inserter::rehearse(const core::Outgoing& record) {
+  sqlstate_.clear();
+  is_retry_ = false;
+  FLEXI_TRY(converter_.convert(record));
+  FLEXI_TRY(begin(nullptr));
+  FLEXI_TRY(execute("SET CONSTRAINTS ALL IMMEDIATE"));
+  const auto inserted = insert_runs({&record, 1}, nullptr);
+  FLEXI_TRY(execute("ROLLBACK"));
+  if (!inserted) return inserted.error();
+  return core::ok();
+}
+
+Result<void> Inserter::begin(const DefinitionGuard* guard) {
+  const auto sql = guard ? "BEGIN; " + guard->lock + "; SELECT " + kDurableCommit + "; " + guard->query : std::string("BEGIN; SELECT ") + kDurableCommit;
+  auto begun = table_.connection->run(sql, kStatementTimeout);
+  if (!begun) return explain(std::move(begun).error());
+  if (!guard || begun.value().text(0, 0) == guard->expected) return core::ok();
+  FLEXI_TRY(execute("ROLLBACK"));
+  is_outdated_ = true;
+  sqlstate_.clear();
+  return core::unavailable(address_.name + ": the table's definition keeps changing");
 }
 
 Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* cursor) {
@@ -78,17 +89,18 @@ Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* curs
   if (auto checked = fence_ ? fence_->check(table_) : core::ok(); !checked) return sqlstate_.clear(), about(address_, std::move(checked).error());
   std::size_t count = 0;
   do {
-    const auto rest = records.subspan(count);
-    FLEXI_TRY(const auto written, rest.size() >= kMinCopyRecords && may_copy() ? copy_run(rest) : insert_run(rest));
+    FLEXI_TRY(const auto written, write_run(records.subspan(count)));
     count += written;
+    FLEXI_TRY(statements_.size() < pipeline_length_ ? core::ok() : send_queued());
   } while (has_next_ && std::chrono::steady_clock::now() < deadline);
+  FLEXI_TRY(send_queued());
   if (auto advanced = cursor ? cursor->advance(table_, records.first(count)) : core::ok(); !advanced) return explain(std::move(advanced).error());
   return count;
 }
 
 bool Inserter::may_copy() const {
   const auto needs_insert = [this](const Column* column) { return column->is_structured() || column->is_money() || is_raw(column, target_); };
-  return !expects_duplicates_ && !target_.searches_ids && table_.stores_rows() && !table_.has_row_security &&
+  return !expects_duplicates_ && !is_retry_ && !target_.searches_ids && table_.stores_rows() && !table_.has_row_security &&
          std::ranges::none_of(converter_.row().columns, needs_insert);
 }
 
@@ -102,6 +114,7 @@ Result<std::size_t> Inserter::copy_run(Records records) {
   const auto first = converter_.row();
   std::size_t count = 0;
   bool more = true;
+  has_copied_ = true;
   const auto next_chunk = [&]() -> std::string_view {
     for (buffer_.clear(); more && buffer_.size() < kChunkBytes; more = convert_next(records, ++count, first)) {
       for (const auto& cell : converter_.row().cells) {
@@ -117,24 +130,52 @@ Result<std::size_t> Inserter::copy_run(Records records) {
   return count;
 }
 
-Result<std::size_t> Inserter::insert_run(Records records) {
+Result<std::size_t> Inserter::write_run(Records records) {
+  const auto copy_from = may_copy() ? std::clamp(records.size(), kMinCopyRecords, kMinCopyRecordsInPipeline) : 0;
   const auto first = converter_.row();
   ColumnArrays arrays(first.columns, target_);
   std::unordered_set<std::string> keys;  // one statement cannot update a row twice
   const auto has_new_key = [&] { return target_.key.empty() || keys.insert(key_of(converter_.row(), target_)).second; };
   std::size_t count = 0;
-  for (bool more = has_new_key(); more; more = convert_next(records, ++count, first) && has_new_key()) arrays.add(converter_.row());
-  FLEXI_TRY(const auto rows, execute(insert_statement(address_, target_, first.columns, first.has_own_id), arrays.values()));
-  if (!target_.key.empty()) return count;
-  expects_duplicates_ = target_.id && rows.touched() < static_cast<std::int64_t>(count);
-  if (expects_duplicates_ && !target_.searches_ids) skipped_ += count - static_cast<std::size_t>(rows.touched());
-  if (!expects_duplicates_ || !first.has_own_id) return count;
+  for (bool more = has_new_key(); more; more = convert_next(records, ++count, first) && has_new_key()) {
+    arrays.add(converter_.row());
+    if (count + 1 != copy_from) continue;
+    FLEXI_TRY(send_queued());
+    FLEXI_TRY(converter_.convert(records.front()));
+    return copy_run(records);
+  }
+  statements_.push_back({.sql = insert_statement(address_, target_, first.columns, first.has_own_id), .values = arrays.values()});
+  runs_.push_back({.records = records.first(count), .columns = first.columns, .has_own_ids = first.has_own_id});
+  return count;
+}
+
+Result<void> Inserter::send_queued() {
+  const auto statements = std::exchange(statements_, {});
+  const auto runs = std::exchange(runs_, {});
+  if (runs.empty()) return core::ok();
+  const auto start = std::chrono::steady_clock::now();
+  auto answers = table_.connection->ask_all(statements, kStatementTimeout);
+  if (!answers) return explain(std::move(answers).error());
+  // The statements share one timeout, so slow triggers get a short pipeline.
+  const auto affordable = std::ssize(runs) * kMaxTransactionTime / (std::chrono::steady_clock::now() - start + std::chrono::microseconds(1));
+  if (runs.size() == pipeline_length_ || affordable < std::ssize(runs))
+    pipeline_length_ = std::clamp<std::size_t>(static_cast<std::size_t>(affordable), 1, kMaxPipelineLength);
+  for (std::size_t i = 0; i < runs.size() && target_.key.empty(); ++i) {
+    FLEXI_TRY(check_skipped(runs[i], statements[i].values, static_cast<std::size_t>(answers.value()[i].touched())));
+  }
+  return core::ok();
+}
+
+Result<void> Inserter::check_skipped(const QueuedRun& run, const std::vector<pg::Value>& values, std::size_t inserted) {
+  expects_duplicates_ = target_.id && inserted < run.records.size();
+  if (expects_duplicates_ && !target_.searches_ids) skipped_ += run.records.size() - inserted;
+  if (!expects_duplicates_ || !run.has_own_ids) return core::ok();
   // Our ids are unique, but a row's own may belong to another row, which must not pass for a duplicate.
-  FLEXI_TRY(const auto conflicts, execute(conflict_query(address_, target_, first.columns), arrays.values()));
-  if (conflicts.size() == 0) return count;
+  FLEXI_TRY(const auto conflicts, execute(conflict_query(address_, target_, run.columns), values));
+  if (conflicts.size() == 0) return core::ok();
   sqlstate_ = kDataException;
-  const auto id = static_cast<std::size_t>(std::ranges::find(first.columns, target_.id) - first.columns.begin());
-  FLEXI_TRY(converter_.convert(records.front()));
+  const auto id = static_cast<std::size_t>(std::ranges::find(run.columns, target_.id) - run.columns.begin());
+  FLEXI_TRY(converter_.convert(run.records.front()));
   return core::invalid_argument(runtime::cell_problem(target_.id->name, converter_.row().cells[id].value_or(""), "belongs to a row with other values"));
 }
 
@@ -156,6 +197,7 @@ core::Error Inserter::explain(core::Error error) {
   if (sqlstate_ == "42P10")
     error.message = std::string(target_.key.empty() ? "no unique index covers the message ids" : "no unique index covers the upsert key") +
                     ". To fix it: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
+  else if (sqlstate_ == "42501" && error.detail.find("row-level security") != std::string::npos) error.message = "a row security policy refuses the row";
   else if (sqlstate_ == "42501")
     error.message =
         "the role lacks a privilege: it needs INSERT" +

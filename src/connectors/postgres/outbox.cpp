@@ -67,8 +67,11 @@ std::vector<std::string> json_array_warnings(const Table& table, const SourceCol
 
 }  // namespace
 
-Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted) {
-  FLEXI_TRY(auto table, Table::open(address, interrupted));
+bool Outbox::is_integer(const Column* column) {
+  return column && (column->base_type == "bigint" || column->base_type == "integer" || column->base_type == "smallint");
+}
+
+Result<Outbox> Outbox::open(const TableAddress& address, Table table, const SourceColumns& columns) {
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
@@ -76,7 +79,7 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
   for (auto& warning : json_array_warnings(outbox.table_, columns)) outbox.warnings_.push_back(std::move(warning));
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
-  FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select_ + " IS NULL LIMIT 1"));  // also finds a missing privilege
+  FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select() + " IS NULL LIMIT 1"));  // also finds a missing privilege
   if (unnumbered.size() > 0) return outbox.unsuitable_cursor("is NULL in some rows");
   return outbox;
 }
@@ -84,19 +87,32 @@ Result<Outbox> Outbox::open(const TableAddress& address, const SourceColumns& co
 Result<void> Outbox::prepare(const SourceColumns& columns) {
   cursor_name_ = columns.cursor;
   const auto* cursor = table_.find(columns.cursor);
-  if (!cursor || (cursor->base_type != "bigint" && cursor->base_type != "integer" && cursor->base_type != "smallint"))
-    return unsuitable_cursor("is " + (cursor ? cursor->declared_type : "missing"));
+  if (!is_integer(cursor)) return unsuitable_cursor("is " + (cursor ? cursor->declared_type : "missing"));
   const auto* payload = table_.find(columns.payload);
   binary_ = payload && payload->base_type == "bytea";
-  auto message = payload ? "t." + quoted_name(columns.payload) : "row_to_json(t.*)";
-  if (!binary_) message = "coalesce(" + message + "::text, 'null')";
+  reads_rows_ = !payload;
+  message_ = payload ? "t." + quoted_name(columns.payload) : "row_to_json(t.*)";
+  if (!binary_) message_ = "coalesce(" + message_ + "::text, 'null')";
   cursor_ = "t." + quoted_name(columns.cursor);
-  // The comparison of oids hides the rows of a table that has just replaced ours.
-  select_ = "SELECT " + cursor_ + "::bigint, " + message + " FROM " + address_->table + " AS t WHERE " + literal(address_->table) +
-            "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
   FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE has_sequence_privilege(name, 'SELECT')",
                                        {pg::text(address_->table), pg::text(columns.cursor)}));
   if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
+  return core::ok();
+}
+
+std::string Outbox::select() const {
+  std::string json_nulls;  // they precede the message
+  for (const auto i : schema_.json_columns())
+    json_nulls += "CASE btrim(t." + quoted_name(schema_.schema().columns[i].name) + "::text) WHEN 'null' THEN '1' ELSE '0' END || ";
+  // The comparison of oids hides the rows of a table that has just replaced ours.
+  return "SELECT " + cursor_ + "::bigint, " + json_nulls + message_ + " FROM " + address_->table + " AS t WHERE " + literal(address_->table) +
+         "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
+}
+
+Result<void> Outbox::begin_read() {
+  if (!reads_rows_) return core::ok();
+  FLEXI_TRY(query("BEGIN ISOLATION LEVEL READ COMMITTED"));
+  if (auto refreshed = schema_.refresh(*table_.connection, address_->table, *address_); !refreshed) return about(*address_, std::move(refreshed).error());
   return core::ok();
 }
 
@@ -115,8 +131,9 @@ Result<void> Outbox::check_sequence() {
 
 core::Error Outbox::unsuitable_cursor(const std::string& problem) const {
   return core::invalid_argument(address_->name + ": the column \"" + cursor_name_ + "\" " + problem +
-                                ": ?cursor= must name an integer column that increases from row to row. If there is none: ALTER TABLE " + address_->table +
-                                " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
+                                ": ?cursor= must name an integer column that increases from row to row, or a timestamp column "
+                                "(cursor=none reads the table once). If there is none: ALTER TABLE " +
+                                address_->table + " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
 }
 
 Result<void> Outbox::check_dependencies() {
@@ -156,10 +173,12 @@ WHERE locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE da
 }
 
 Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler) {
-  return stream(select_ + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
+  FLEXI_TRY(begin_read());
+  return stream(select() + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
 }
 
 Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler) {
+  FLEXI_TRY(begin_read());
   std::string from, to;
   for (auto& gap : gaps) {
     from.append(from.empty() ? "" : ",").append(std::to_string(gap.from));
@@ -168,7 +187,7 @@ Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size
   const auto limited = " LIMIT " + std::to_string(limit + 1);
   // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would trigger JIT compilation.
   return stream("SELECT found.* FROM unnest((SELECT '{" + from + "}'::bigint[]), (SELECT '{" + to +
-                    "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select_ + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
+                    "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select() + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
                     limited + ") AS found(number, message) ORDER BY gap.ordinal, found.number" + limited,
                 limit, handler);
 }
@@ -231,9 +250,10 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     ++rows;
     number = next;
     is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
-    message = row.substr(kMessageAt);
+    json_nulls_ = row.substr(kMessageAt, schema_.json_columns().size());
+    message = row.substr(kMessageAt + json_nulls_.size());
   };
-  auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)", on_row, kQueryTimeout);
+  auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)" + (reads_rows_ ? "; COMMIT" : ""), on_row, kQueryTimeout);
   if (!copied && copied.error().detail.starts_with("PostgreSQL 22021"))  // a SQL_ASCII database stores any bytes
     copied.error().message = (rows > 0 ? "the row after " + cursor_name_ + " " + std::to_string(number) : "the next row") +
                              " is not valid UTF-8 (reading resumes once it is corrected)";

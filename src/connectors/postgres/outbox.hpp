@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "connectors/postgres/progress.hpp"
+#include "connectors/postgres/rows/row_schema.hpp"
 #include "connectors/postgres/table.hpp"
 
 namespace flexi::connectors::postgres {
@@ -29,11 +30,14 @@ class Outbox {
     std::int64_t horizon = 0, table_file = 0, sequence_file = 0;  ///< see Progress
   };
 
-  /// Connects, and checks that the relation can be read without skipping rows.
-  static core::Result<Outbox> open(const TableAddress& address, const SourceColumns& columns, const std::function<bool()>& interrupted = {});
+  /// Checks that the relation can be read without skipping rows.
+  static core::Result<Outbox> open(const TableAddress& address, Table table, const SourceColumns& columns);
+  static bool is_integer(const Column* column);
 
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
+  /// Origin::schema of the row that a RowHandler has received.
+  std::string_view schema() { return schema_.text(json_nulls_); }
   /// Why rows or columns may be left out or changed. Empty: none will be.
   const std::vector<std::string>& warnings() const { return warnings_; }
   core::Result<State> state();
@@ -57,16 +61,21 @@ class Outbox {
   core::Result<void> check_sequence();
   core::Result<void> check_dependencies();
   core::Result<pg::Rows> query(const std::string& sql, const std::vector<pg::Value>& values = {});
+  /// Precedes stream(). For whole rows, it starts a transaction in which their columns cannot change.
+  core::Result<void> begin_read();
+  std::string select() const;
   /// @param sql selects up to `limit` + 1 rows, of which `limit` are handed over
   core::Result<void> stream(const std::string& sql, std::size_t limit, const RowHandler& handler);
   core::Error unsuitable_cursor(const std::string& problem) const;
 
   const TableAddress* address_;
   Table table_;
-  std::string cursor_, select_, sequence_;  ///< SQL fragments
+  std::string cursor_, message_, sequence_;  ///< SQL fragments
   std::string cursor_name_;
   std::vector<std::string> warnings_;
-  bool binary_ = false, calls_functions_ = false;
+  RowSchema schema_;
+  std::string json_nulls_;
+  bool reads_rows_ = false, binary_ = false, calls_functions_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -2,7 +2,9 @@
 #include "connectors/postgres/postgres.hpp"
 
 #include "connectors/postgres/changes/position.hpp"
+#include "connectors/postgres/database_reader.hpp"
 #include "connectors/postgres/progress.hpp"
+#include "tables/scan_position.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -11,9 +13,12 @@ namespace {
 std::string describe_progress(const std::string& checkpoint) {
   if (const auto changes = ChangePosition::parse(checkpoint))
     return (changes->partial_snapshot.empty() ? lsn_text(changes->lsn) : "in the snapshot") + " of the slot " + changes->slot;
+  if (const auto scan = tables::ScanPosition::parse(checkpoint)) return "after " + std::to_string(scan->rows) + " rows";
   const auto progress = Progress::parse(checkpoint);
   return progress ? "after row " + std::to_string(progress->last()) : "the beginning";
 }
+
+bool reads_once(const drivers::Endpoint& from) { return from.option("cursor") == "none" || (from.option("cursor").empty() && !from.option("query").empty()); }
 
 }  // namespace
 
@@ -25,7 +30,10 @@ const Connector kConnector{
     .describe_checkpoint = describe_progress,
     .can_peek = true,
     .reads_changes = [](const drivers::Endpoint& from) { return !from.option("changes").empty(); },
-    .summary = "Rows of a PostgreSQL table, or the changes of several",
+    .open_database = open_database,
+    .reset_table = reset_table,
+    .is_finite = reads_once,
+    .summary = "Rows of a PostgreSQL table or query, or the changes of several tables",
     .example = "postgres://user:password@host/database/table",
     .guarantees =
         "Order is kept. Each row is read once, also if it commits late. Each message is stored once, by an id column, an upsert key or a cursor row."};

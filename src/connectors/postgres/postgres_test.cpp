@@ -5,7 +5,11 @@
 
 #include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/progress.hpp"
+#include "connectors/postgres/rows/created_column.hpp"
 #include "connectors/postgres/table.hpp"
+#include "tables/control_event.hpp"
+#include "tables/ownership.hpp"
+#include "tables/scan_position.hpp"
 
 namespace flexi::connectors::postgres {
 namespace {
@@ -68,12 +72,39 @@ TEST(Progress, IsTakenUp) {
   EXPECT_FALSE(Progress::parse(""));
 }
 
+TEST(ScanPosition, KeepsItsStoredFormat) {
+  const std::string stored = R"(scan 17 5 0 2 "t.\"id\" text" 2 "2026-04-03 17:30:00+00" "a \\b" 7 7 18446744073709551615)";
+  const tables::ScanPosition position{
+      .rows = 17, .checksum = 5, .repeats = 2, .order = "t.\"id\" text", .last = {"2026-04-03 17:30:00+00", "a \\b"}, .ahead = {7, 7, ~0UL}};
+  EXPECT_EQ(position.str(), stored);
+  EXPECT_EQ(tables::ScanPosition::parse(stored).value_or(tables::ScanPosition()).str(), stored);
+  EXPECT_FALSE(Progress::parse(stored));
+  EXPECT_FALSE(tables::ScanPosition::parse(Progress().str()));
+}
+
+TEST(CreatedColumn, KeepsItsStoredFormat) {
+  for (const auto& [type, comment] :
+       {std::pair("text", "flexiconnect: inferred null"),
+        {"numeric", "flexiconnect: inferred decimal, rewritten"},
+        {"timestamp with time zone", "flexiconnect: inferred timestamptz like 0000-00-00T00:00:00.000+02:00"},
+        {"numeric(6,2)", "flexiconnect: copied numeric(6,2)"}}) {
+    Column column{.name = "a", .declared_type = type, .base_type = "", .comment = comment};
+    EXPECT_EQ(CreatedType::of(column).value_or(CreatedType{.copied = "none"}).comment(), comment);
+    column.declared_type = "inet";
+    EXPECT_FALSE(CreatedType::of(column));
+  }
+  EXPECT_EQ(column_name_for("xmin"), "xmin_");
+  EXPECT_EQ(column_name_for(std::string(64, 'a')), std::string(52, 'a') + "_4555889320");
+}
+
 }  // namespace
 }  // namespace flexi::connectors::postgres
 
 TEST(ChangePosition, KeepsItsSecondStoredFormat) {
-  const std::string stored = R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":0,"ordinal":0,"tables":["0 t"],"snapshot_lsns":["9 t"],)"
-                             R"("keys":["18446744073709551615 t"],"publication":"p","last_commit":2,"last_commit_micros":7,"has_diverged":true})";
+  const std::string stored =
+      R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":0,"ordinal":0,"tables":["0 t"],"snapshot_lsns":["9 t"],)"
+      R"("keys":["18446744073709551615 t"],"publication":"p","last_commit":2,"last_commit_micros":7,"has_diverged":true,)"
+      R"("versions":["1,2,3,4,5,6,7,18446744073709551615 t,u"],"has_control_events":true})";
   EXPECT_EQ(flexi::connectors::postgres::ChangePosition::parse(stored).value().str(), stored);
 }
 
@@ -85,4 +116,16 @@ TEST(ChangePosition, KeepsItsStoredFormat) {
   EXPECT_EQ(position->tables.at(R"("public"."a b")"), 7U);
   EXPECT_EQ(position->ordinal, 5U);
   EXPECT_EQ(position->str(), stored);
+}
+
+TEST(TableDefinition, KeepsItsStoredFormat) {
+  const std::string value = R"({"control":"alter","table":"s.t"})";
+  const std::string stored =
+      R"({"engine":"postgresql","origin":"shop on system 7","schema":"s","table":"t","document":"d","columns":[{"name":"id",)"
+      R"("type":"integer","is_array":true,"is_required":true,"native_type":"int[]","number":2,"generated":"g"}],)"
+      R"("key":["id"],"objects":[["id","","9"]]})";
+  const auto event = flexi::tables::ControlEvent::of({.record = {.value = value}, .schema = stored}).value();
+  EXPECT_EQ(event.value(), value);
+  EXPECT_EQ(event.definition.str(), stored);
+  EXPECT_EQ(flexi::tables::owner_name("copy", event.definition), "copy of s.t in shop on system 7");
 }

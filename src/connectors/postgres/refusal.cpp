@@ -53,6 +53,12 @@ bool concerns_one_record(std::string_view sqlstate) {
   return sqlstate == kGeneratedAlways || (sqlstate != kSequenceExhausted && std::find(kOthers.begin(), kOthers.end(), sqlstate.substr(0, 2)) == kOthers.end());
 }
 
+bool may_concern_one_record(std::string_view sqlstate) {
+  constexpr std::array kClasses{"0A", "3F", "42", "55", "HV", "XX"};
+  constexpr std::string_view kLockNotAvailable = "55P03";
+  return sqlstate != kLockNotAvailable && std::find(kClasses.begin(), kClasses.end(), sqlstate.substr(0, 2)) != kClasses.end();
+}
+
 core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error) {
   auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));  // after "PostgreSQL 23505: "
   auto cell = sqlstate.starts_with("23") ? find_constrained_cell(table, row, reason) : std::nullopt;

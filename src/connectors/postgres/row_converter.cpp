@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "connectors/postgres/rows/created_column.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_format.hpp"
@@ -59,15 +60,20 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("triggers", triggers, "With apply=changes, which of the mirror's triggers, rules and foreign keys take effect; auto is none for a new mirror",
           {.one_of = "auto, none, replica, all"});
   v.field("round", round, "With apply=changes, a column may round a value that has more digits; otherwise changes wait until it is widened");
+  v.field("create", create, "Create missing tables, add new columns and widen types");
+  events.describe(v);
+  clear.describe(v);
   cells.describe(v);
   tls.describe(v);
 }
 
 Result<Target> Target::of(const Table& table, const TableAddress& address, const WriteOptions& options) {
   const auto refuse = [&](const std::string& why) { return core::unavailable(address.name + ": " + why); };
-  Target target{.id = options.id == WriteOptions::kNoId ? nullptr : table.find(options.id)};
+  // A column that was created for a field has no role, even if its name is `payload` or `message_id`.
+  const auto find_role = [&table](const std::string& name) { return table.find(name) && !is_created(*table.find(name)) ? table.find(name) : nullptr; };
+  Target target{.id = options.id == WriteOptions::kNoId ? nullptr : options.id == WriteOptions::kDefaultId ? find_role(options.id) : table.find(options.id)};
   for (const auto& name : runtime::parse_list(options.upsert))
-    if (!target.key.emplace_back(table.find_similar(name)))
+    if (!target.key.emplace_back(column_of_field(table, name, false)))
       return core::invalid_argument(address.name + ": the option upsert names the column \"" + name + "\", which the table does not have");
   if (!target.key.empty()) {
     if (target.id && (!holds_ids(*target.id) || std::ranges::count(target.key, target.id) > 0)) target.id = nullptr;
@@ -80,7 +86,7 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
     return refuse("the column " + name + " is " + target.id->declared_type + ", which cannot hold ids of 32 or more characters" + alter + " ALTER COLUMN " +
                   name + " TYPE text; if the column is not meant for them, add ?id=none");
   target.searches_ids = target.id && table.has_children;
-  target.payload = table.find(options.payload);
+  target.payload = find_role(options.payload);
   if (target.payload && target.payload->is_generated)
     return refuse("the column " + pg::quoted_name(options.payload) + " is GENERATED ALWAYS: name another with ?payload=");
   return target;
@@ -137,7 +143,7 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
   for (std::size_t i = 0; i < fields.size(); ++i) {
     const auto* column = field_columns_[i];
     if (!column) continue;
-    const auto cell = cell_of(fields[i], *column, outgoing.is_csv_row);
+    const auto cell = is_json_null(fields[i], *column, outgoing.schema) ? Result<Cell>(Cell("null")) : cell_of(fields[i], *column, outgoing.is_csv_row);
     if (!cell) return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text, cell.error().message));
     if (column->is_generated && !(column->is_identity && std::ranges::count(target_.key, column) > 0)) {
       if (outgoing.is_csv_row && !cell.value()) continue;
@@ -158,7 +164,7 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
 Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>& fields) {
   std::vector<const Column*> columns;
   for (const auto& field : fields) {
-    const auto* column = table_.find_similar(field.name);
+    const auto* column = column_of_field(table_, field.name, options_.create);
     if (!column) return core::not_found("the table has no column \"" + std::string(field.name) + "\"");
     if (const auto earlier = std::ranges::find(columns, column); earlier != columns.end()) {
       if (const auto other = fields[static_cast<std::size_t>(earlier - columns.begin())].name; other != field.name)
@@ -174,12 +180,21 @@ Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>&
   return core::ok();
 }
 
+bool RowConverter::is_json_null(const runtime::JsonMember& field, const Column& column, std::string_view schema) {
+  if (field.kind != Kind::null || schema.empty() || !holds_json(column)) return false;
+  const auto parsed = schemas_.get(schema);
+  return parsed && std::ranges::any_of(parsed.value()->objects, [&](auto& object) { return object.kind == tables::kJsonNullKind && object.name == field.name; });
+}
+
 Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv) {
   if (field.kind == Kind::null) return Cell();
   if (holds_several_dates(column) && has_day_or_month_first(field.text))
     return core::invalid_argument("has an ambiguous date: in an array or a range, write dates like 2026-04-03");
   if (field.kind != Kind::string) return Cell(field.text);
   if (cells_.is_null(field.text)) return Cell();
+  // The result must not depend on whether a created column has been widened to text yet.
+  if (is_created(column) && is_csv && field.text.empty()) return Cell();
+  if (is_created(column) && (column.category == 'E' || column.category == 'Z')) return Cell(field.text);  // a label or "char" may be blank
   return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
 }
 

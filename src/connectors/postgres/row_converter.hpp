@@ -9,8 +9,11 @@
 
 #include "connectors/postgres/table.hpp"
 #include "core/destination.hpp"
+#include "drivers/changes/event_format.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/json_members.hpp"
+#include "tables/ownership.hpp"
+#include "tables/parsed_schemas.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -18,7 +21,9 @@ struct WriteOptions {
   static constexpr std::string_view kDefaultId = "message_id", kNoId = "none";
   std::string id{kDefaultId}, payload = "payload", upsert{};
   std::string apply = "rows", document{}, triggers = "auto";
-  bool envelope = true, round = false;
+  bool envelope = true, round = false, create = false;
+  drivers::changes::AppliedFormat events{};
+  tables::ClearOptions clear{};
   runtime::CellOptions cells{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v);
@@ -60,6 +65,7 @@ class RowConverter {
   Cell payload_cell(const core::Record& record);
   core::Result<void> add_fields(const core::Outgoing& outgoing);
   core::Result<void> match_columns(const std::vector<runtime::JsonMember>& fields);
+  bool is_json_null(const runtime::JsonMember& field, const Column& column, std::string_view schema);
   core::Result<Cell> cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv);
   core::Result<Cell> cell_of_text(std::string_view text, const Column& column, bool is_csv);
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
@@ -71,6 +77,7 @@ class RowConverter {
   std::string cell_format_;                      ///< of the last message
   runtime::CellOptions cells_ = options_.cells;  ///< the destination's, completed by that format
   runtime::JsonMembers parser_;
+  tables::ParsedSchemas schemas_;
   std::vector<std::string> field_names_;       ///< of the last message whose fields all had a column
   std::vector<const Column*> field_columns_;  ///< one for each name; null: a later field has the same name
   std::deque<std::string> texts_;

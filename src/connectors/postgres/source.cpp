@@ -5,8 +5,12 @@
 #include <algorithm>
 
 #include "connectors/postgres/changes/change_source.hpp"
+#include "connectors/postgres/driver_options.hpp"
 #include "connectors/postgres/outbox.hpp"
 #include "connectors/postgres/postgres.hpp"
+#include "connectors/postgres/rows/single_read.hpp"
+#include "connectors/postgres/rows/time_cursor.hpp"
+#include "core/checkpoint_lineage.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/hex.hpp"
 
@@ -23,12 +27,16 @@ constexpr milliseconds kGapPoll{100};
 
 struct ReadOptions {
   SourceColumns columns{};
-  std::string listen{};
-  milliseconds poll{1'000};
+  std::string listen{}, query{};
+  milliseconds poll{1'000}, lag{5'000};
+  bool is_cursor_given = false, is_lag_given = false;
   ChangeOptions changes{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v) {
-    v.field("cursor", columns.cursor, "An integer column that increases from row to row", {.never_empty = true});
+    v.field("cursor", columns.cursor, "An integer column that increases from row to row, a timestamp column, or none to read all rows once",
+            {.never_empty = true});
+    v.field("query", query, "A SELECT to read instead of a table; once, unless cursor names one of its timestamp columns");
+    v.field("lag", lag, "With a timestamp cursor, how much earlier than the start of its transaction a row's time may be", {.least = 10});
     v.field("payload", columns.payload, "The column that is the message. Without such a column, or with none, the whole row is");
     v.field("listen", listen, "The NOTIFY channel that announces new rows; by default the table's name");
     v.field("poll", poll, "How often to query without a notification", {.least = 10});
@@ -153,7 +161,7 @@ class TableReader {
     if (intake_.stopping()) return;
     if (number > progress_.last()) progress_.last_checksum = message_checksum(message);
     progress_.take(number);
-    core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number)};
+    core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number), .schema = outbox_.schema()};
     if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
     if (outbox_.is_binary()) add_bytes(message, origin);
     else add_text(message.value_or(""), origin);
@@ -200,31 +208,92 @@ class TableReader {
   bool changed_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
-class TableSource final : public core::Source {
+class TableSource final : public core::Source, public core::CheckpointLineage {
  public:
   TableSource(TableAddress address, ReadOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
   Result<void> run(core::Intake& intake) override {
     auto progress = Progress::parse(intake.checkpoint()).value_or(Progress());
-    while (!intake.stopping())
-      if (auto result = read_relation(intake, progress); !result && !intake.stopping()) return result;
+    while (!intake.stopping()) {
+      const auto has_ended = read(intake, progress);
+      if (!has_ended && !intake.stopping()) return has_ended.error();
+      if (has_ended && has_ended.value()) break;
+    }
     return core::ok();
+  }
+
+  std::optional<bool> is_same_data(const std::string& one, const std::string& other) const override {
+    const auto first = Progress::parse(one), second = Progress::parse(other);
+    return first && second ? std::optional(first->table == second->table) : std::nullopt;
   }
 
   bool redelivers() const override { return false; }
 
   Result<std::string> probe() override {
     const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
-    FLEXI_TRY(const auto outbox, Outbox::open(address_, options_.columns, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    FLEXI_TRY(auto table, open([deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    FLEXI_TRY(const auto mode, choose_mode(table, ""));
+    if (mode != Mode::by_number) {
+      RowScanner scanner(address_, std::move(table), options_.query);
+      FLEXI_TRY(scanner.begin());
+      FLEXI_TRY(mode == Mode::by_time ? check_time_cursor(scanner, options_.columns.cursor) : core::ok());
+      return mode == Mode::once_by_default ? std::string("but ") + kReadOnceWarning : "";
+    }
+    FLEXI_TRY(const auto outbox, Outbox::open(address_, std::move(table), options_.columns));
     std::string caveats;
     for (const auto& warning : outbox.warnings()) caveats += (caveats.empty() ? "but " : "; and ") + warning;
     return caveats;
   }
 
  private:
-  Result<void> read_relation(core::Intake& intake, Progress& progress) {
-    FLEXI_TRY(auto outbox, Outbox::open(address_, options_.columns, [&intake] { return intake.stopping(); }));
-    FLEXI_TRY(outbox.listen(options_.listen.empty() ? address_.plain : options_.listen));
+  enum class Mode { by_number, by_time, once, once_by_default };
+  static constexpr const char* kReadOnceWarning =
+      "it has no integer column \"id\", so it is read only once (to follow it, add ?cursor= with an integer or timestamp column)";
+
+  Result<Table> open(const std::function<bool()>& interrupted) const {
+    if (options_.query.empty()) return Table::open(address_, interrupted);
+    FLEXI_TRY(auto connection, connect(address_, interrupted));
+    return Table{.connection = std::move(connection)};
+  }
+
+  /// A source that has a position keeps its mode, whatever becomes of the table.
+  Result<Mode> choose_mode(const Table& table, const std::string& checkpoint) const {
+    const auto& columns = options_.columns;
+    const auto* cursor = table.find(columns.cursor);
+    const bool must_scan = !options_.query.empty() || tables::ScanPosition::parse(checkpoint);
+    auto mode = Mode::by_number;
+    if (must_scan || (!Outbox::is_integer(cursor) && !Progress::parse(checkpoint))) {
+      if (!options_.is_cursor_given) mode = options_.query.empty() ? Mode::once_by_default : Mode::once;
+      else if (columns.cursor == "none") mode = Mode::once;
+      else if (must_scan || (cursor && cursor->base_type.starts_with("timestamp"))) mode = Mode::by_time;
+    }
+    if (mode != Mode::by_number && columns.is_payload_given && columns.payload != "none")
+      return core::invalid_argument(address_.name + ": the option payload requires an integer cursor; otherwise use the step `set $ = $.column`");
+    if (mode != Mode::by_time && options_.is_lag_given)
+      return core::invalid_argument(address_.name + ": the option lag requires ?cursor= with a timestamp column");
+    return mode;
+  }
+
+  /// @return whether the source has ended
+  Result<bool> read(core::Intake& intake, Progress& progress) {
+    FLEXI_TRY(auto table, open([&intake] { return intake.stopping(); }));
+    FLEXI_TRY(const auto mode, choose_mode(table, progress.relation == 0 ? intake.checkpoint() : progress.str()));
+    if (mode == Mode::by_number) {
+      FLEXI_TRY(read_relation(std::move(table), intake, progress));
+      return false;
+    }
+    if (mode == Mode::once_by_default) intake.report_notice("warning: " + address_.name + ": " + kReadOnceWarning);
+    RowScanner scanner(address_, std::move(table), options_.query);
+    const TimeCursor cursor{.column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
+    FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, cursor, intake) : read_once(scanner, intake));
+    return true;
+  }
+
+  const std::string& channel() const { return options_.listen.empty() ? address_.plain : options_.listen; }
+
+  Result<void> read_relation(Table table, core::Intake& intake, Progress& progress) {
+    FLEXI_TRY(auto outbox, Outbox::open(address_, std::move(table), options_.columns));
+    FLEXI_TRY(outbox.listen(channel()));
     intake.report_connected();
     for (const auto& warning : outbox.warnings()) intake.report_notice("warning: " + address_.name + ": " + warning);
     return TableReader(outbox, intake, progress, options_.poll).run();
@@ -238,12 +307,18 @@ class TableSource final : public core::Source {
 
 Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   ReadOptions options;
-  FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  FLEXI_TRY(read_own_options(from, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   const auto is_given = [&from](std::string_view name) { return std::ranges::any_of(from.options, [name](auto& option) { return option.first == name; }); };
+  if (is_given("changes") && (is_given("query") || is_given("lag"))) return from.wrong("the options query and lag have no effect with changes");
   if (is_given("changes")) return make_change_source(from, options.changes, options.tls);
+  if (is_given("events")) return from.wrong("option events requires changes");
   if (is_given("snapshot") || is_given("slot") || is_given("publication")) return from.wrong("the options snapshot, slot and publication require changes");
   options.columns.is_payload_given = is_given("payload");
-  FLEXI_TRY(auto address, TableAddress::of(from, options.tls));
+  options.is_cursor_given = is_given("cursor");
+  options.is_lag_given = is_given("lag");
+  if (is_given("query") && (options.query.empty() || from.path.find('/') < from.path.size() - 1))
+    return from.wrong("option query takes the place of the table: write postgres://user:password@host/database?query=SELECT …");
+  FLEXI_TRY(auto address, is_given("query") ? TableAddress::of_database(from, options.tls) : TableAddress::of(from, options.tls));
   return std::unique_ptr<core::Source>(std::make_unique<TableSource>(std::move(address), std::move(options)));
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "connectors/postgres/driver_options.hpp"
+#include "connectors/postgres/suggestions.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "runtime/text/search_terms.hpp"
 
@@ -29,7 +31,8 @@ WITH RECURSIVE resolved(relation, name, declared, generated, is_identity, type, 
   SELECT relation, name, declared, generated, is_identity, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
 SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_type(type, -1),
        CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory::text, generated, is_identity,
-       (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace), relkind = 'r' AND relhassubclass
+       (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace), relkind = 'r' AND relhassubclass,
+       (SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name)
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
 
 /// Explains why the server refused a connection.
@@ -52,7 +55,32 @@ std::string environment_variable(const char* name) {
 std::string sslmode_of(const drivers::Endpoint& endpoint, const TableAddress::Tls& tls) {
   const auto inherited = environment_variable("PGSSLMODE");
   const bool is_given = std::ranges::any_of(endpoint.options, [](auto& option) { return option.first == "sslmode"; });
+  if (!is_given && tls.sslrootcert == "system") return "verify-full";
   return is_given || inherited.empty() || inherited == "disable" || inherited == "allow" ? tls.sslmode : inherited;
+}
+
+Result<std::map<std::string, std::string>> driver_keywords(const drivers::Endpoint& endpoint) {
+  constexpr std::string_view kSessionKinds[] = {"any", "read-write", "read-only", "primary", "standby", "prefer-standby"};
+  std::map<std::string, std::string> keywords;
+  if (endpoint.hosts.size() > 1) keywords["target_session_attrs"] = "read-write";  // selects the primary
+  for (const auto& [name, value] : endpoint.options) {
+    if (!is_driver_option(name) || value.empty()) continue;
+    if (name == "connect_timeout" && value.find_first_not_of("0123456789") != value.npos)
+      return endpoint.wrong("option connect_timeout must be a number of seconds");
+    if (name == "target_session_attrs" && std::ranges::count(kSessionKinds, value) == 0)
+      return endpoint.wrong("option target_session_attrs must be any, read-write, read-only, primary, standby or prefer-standby");
+    keywords[name] = value;
+  }
+  return keywords;
+}
+
+/// libpq ignores connect_timeout when it connects without blocking. It is limited, because a stop may have to wait for it.
+std::chrono::milliseconds connect_timeout_of(const std::map<std::string, std::string>& keywords) {
+  constexpr long kMaxSeconds = 10;
+  const auto given = keywords.find("connect_timeout");
+  if (given == keywords.end()) return kConnect;
+  const auto seconds = std::strtol(given->second.c_str(), nullptr, 10);
+  return std::chrono::seconds(seconds == 0 ? kMaxSeconds : std::min(seconds, kMaxSeconds));
 }
 
 }  // namespace
@@ -88,6 +116,8 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
     return endpoint.wrong("option channel_binding must be disable, prefer or require");
   const auto sslmode = sslmode_of(endpoint, tls);
   const auto sslrootcert = tls.sslrootcert.empty() ? environment_variable("PGSSLROOTCERT") : tls.sslrootcert;
+  if (tls.sslrootcert == "system" && sslmode != "verify-full") return endpoint.wrong("sslrootcert=system requires sslmode=verify-full");
+  FLEXI_TRY(const auto passed, driver_keywords(endpoint));
   TableAddress address{.name = endpoint.name};
   for (auto& host : endpoint.hosts_or("localhost", kPort)) {
     const auto colon = host.rfind(':');
@@ -97,14 +127,18 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
     if (!endpoint.user.empty()) keywords["user"] = endpoint.user;
     if (!endpoint.password.empty()) keywords["password"] = endpoint.password;
     keywords["sslmode"] = sslmode;
-    if (!sslrootcert.empty()) keywords["sslrootcert"] = sslrootcert;
+    if (!sslrootcert.empty() && sslrootcert != "system") keywords["sslrootcert"] = sslrootcert;
     else if (sslmode.starts_with("verify")) keywords["sslrootcert"] = kCertificates;
     if (!tls.sslcert.empty()) keywords["sslcert"] = tls.sslcert;
     if (!tls.sslkey.empty()) keywords["sslkey"] = tls.sslkey;
     if (!tls.channel_binding.empty()) keywords["channel_binding"] = tls.channel_binding;
-    // Selects the primary.
-    if (endpoint.hosts.size() > 1) keywords["target_session_attrs"] = "read-write";
+    keywords.insert(passed.begin(), passed.end());
     address.hosts.push_back(std::move(keywords));
+  }
+  if (endpoint.option("target_session_attrs") == "prefer-standby") {  // libpq sees one host at a time
+    auto standbys = address.hosts;
+    for (auto& keywords : standbys) keywords["target_session_attrs"] = "standby";
+    address.hosts.insert(address.hosts.begin(), standbys.begin(), standbys.end());
   }
   return address;
 }
@@ -126,9 +160,13 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
   for (auto keywords : address.hosts) {
     keywords.insert(extra.begin(), extra.end());
     std::string state;
-    auto opened = BlockingConnection::open(keywords, kConnect, state, interrupted);
+    auto opened = BlockingConnection::open(keywords, connect_timeout_of(keywords), state, interrupted);
     if (opened) return opened;
-    if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) opened.error().message = meaning;
+    if (opened.error().detail.find("fe_sendauth") != std::string::npos) state = "28P01";  // libpq has no password to send
+    if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) {
+      opened.error().kind = core::ErrorKind::permission_denied;
+      opened.error().message = meaning + (state == "3D000" ? suggest_database(keywords, interrupted) : "");
+    }
     failure = about(address, std::move(opened).error());
   }
   return failure;
@@ -137,7 +175,7 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
 Result<Table> Table::open(const TableAddress& address, const std::function<bool()>& interrupted) {
   Table table;
   FLEXI_TRY(table.connection, connect(address, interrupted));
-  FLEXI_TRY(table.describe(address));
+  if (const auto described = table.describe(address); !described) return with_suggested_table(described.error(), *table.connection, address);
   return table;
 }
 
@@ -165,7 +203,8 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
         .max_length = static_cast<std::size_t>(rows.integer(row, 6)),
         .category = rows.text(row, 7).front(),
         .is_generated = rows.integer(row, 8) != 0,
-        .is_identity = rows.integer(row, 9) != 0};
+        .is_identity = rows.integer(row, 9) != 0,
+        .comment = std::string(rows.text(row, 12))};
   return core::ok();
 }
 

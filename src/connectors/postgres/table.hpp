@@ -41,6 +41,7 @@ struct Column {
   char category = 0;           ///< pg_type.typcategory
   bool is_generated = false;   ///< GENERATED ALWAYS
   bool is_identity = false;
+  std::string comment{};
 
   bool is_string() const { return category == 'S'; }
   bool is_money() const { return base_type == "money"; }

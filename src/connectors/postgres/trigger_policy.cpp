@@ -28,6 +28,11 @@ WHERE relkind = 'v' OR CASE WHEN current_setting('session_replication_role') = '
                             ELSE enabled = 'O' OR enabled::text = CASE WHEN $2::boolean THEN 'R' ELSE 'A' END END
 ORDER BY member <> $1::oid, 1, 2 LIMIT 1)";
 
+std::string replica_role_grant(const std::string& role, bool has_parameter_privileges) {
+  return has_parameter_privileges ? "GRANT SET ON PARAMETER session_replication_role TO " + role
+                                  : "ALTER ROLE " + role + " SET session_replication_role = replica";
+}
+
 /// @param firing of kSelectFiring
 std::string trigger_remedy(const pg::Rows& firing) {
   const std::string kind(firing.text(0, 0)), name(firing.text(0, 1)), table(firing.text(0, 2)), role(firing.text(0, 5));
@@ -35,9 +40,7 @@ std::string trigger_remedy(const pg::Rows& firing) {
   if (firing.integer(0, 3) == 0)
     return "It is enabled for replicas: if that is intended, add ?triggers=replica. Otherwise run: ALTER TABLE " + table +
            (kind == "rule" ? " ENABLE RULE " : " ENABLE TRIGGER ") + name;
-  return "If that is intended, add ?triggers=all. Otherwise have a superuser run: " +
-         (firing.integer(0, 6) != 0 ? "GRANT SET ON PARAMETER session_replication_role TO " + role
-                                    : "ALTER ROLE " + role + " SET session_replication_role = replica");
+  return "If that is intended, add ?triggers=all. Otherwise have a superuser run: " + replica_role_grant(role, firing.integer(0, 6) != 0);
 }
 
 }  // namespace
@@ -60,6 +63,17 @@ Result<void> TriggerPolicy::prepare(Table& home, const CursorRow* cursor, const 
   if (!tried && home.connection->state() != "42501") return tried.error();
   sets_role_ = tried.has_value();
   return core::ok();
+}
+
+Result<std::string> TriggerPolicy::probe(pg::BlockingConnection& connection) const {
+  if (option_ == "all" || connection.ask("SELECT set_config('session_replication_role', 'replica', true)", {}, kPolicyTimeout)) return std::string();
+  FLEXI_TRY(const auto role, connection.ask("SELECT quote_ident(current_user), current_setting('server_version_num')::int >= 150000 "
+                                            "WHERE current_setting('session_replication_role') <> 'replica'",
+                                            {}, kPolicyTimeout));
+  if (role.size() == 0) return std::string();
+  return "but the mirror's role cannot write tables that have foreign keys or triggers, so it creates no foreign keys. On the destination, have a superuser "
+         "run: " +
+         replica_role_grant(std::string(role.text(0, 0)), role.integer(0, 1) != 0);
 }
 
 std::string_view TriggerPolicy::statement() const { return sets_role_ ? kSetReplicaRole : ""; }

@@ -21,9 +21,12 @@ class TriggerPolicy {
   void report_warnings_to(drivers::WarningReporter::Warn warn) { warn_ = std::move(warn); }
   /// For each connection, outside a transaction. @param cursor null without a journal @param earlier_writer the writer before a restore, or empty
   core::Result<void> prepare(Table& home, const CursorRow* cursor, const std::string& earlier_writer);
+  /// For Destination::probe(). Empty: the role has the privilege that it needs.
+  core::Result<std::string> probe(pg::BlockingConnection& connection) const;
   /// What each transaction must run first; possibly empty.
   std::string_view statement() const;
   bool fires_all() const { return fires_all_; }
+  bool fires_any() const { return fires_all_ || option_ == "replica"; }
   /// Within a transaction. @return unavailable, with the remedy, if something would fire that must not
   core::Result<void> check(const Mirror& mirror, pg::BlockingConnection& connection);
 

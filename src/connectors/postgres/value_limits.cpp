@@ -76,7 +76,7 @@ bool has_time_of_day(std::string_view text) {
 }
 
 /// The elements of a JSON array or an array literal, of any depth, without nulls.
-std::vector<std::string> array_elements(std::string_view text) {
+std::vector<std::string> elements_of_cell(std::string_view text) {
   constexpr std::string_view kSeparators = "[]{}, \t\r\n";
   std::vector<std::string> elements;
   for (std::size_t at = 0, end = 0; (at = text.find_first_not_of(kSeparators, end)) != text.npos;) {
@@ -123,10 +123,10 @@ bool ValueLimit::fits(std::string_view value) const {
 
 std::optional<std::string> ValueLimit::find_misfit(std::string_view cell, const Column& column) const {
   if (!column.is_structured()) return fits(cell) ? std::nullopt : std::optional<std::string>(cell);
-  auto elements = array_elements(cell);
+  auto elements = elements_of_cell(cell);
   if (cell.starts_with('"')) {  // a literal, such as "[0:1]={1,2}"
     const auto literal = elements.front();
-    elements = array_elements(std::string_view(literal).substr(std::min(literal.find('{'), literal.size())));
+    elements = elements_of_cell(std::string_view(literal).substr(std::min(literal.find('{'), literal.size())));
   }
   // An element in braces is itself an array, of a domain.
   const auto misfit = std::ranges::find_if(elements, [this](auto& element) { return !element.starts_with('{') && !fits(element); });

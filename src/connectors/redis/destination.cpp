@@ -5,6 +5,7 @@
 #include "connectors/redis/append_command.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/redis/session.hpp"
+#include "core/destination_traits.hpp"
 #include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::redis {
@@ -26,7 +27,7 @@ struct DestinationOptions : CommonOptions {
   }
 };
 
-class RedisDestination final : public core::Destination {
+class RedisDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
  public:
   RedisDestination(Server server, const DestinationOptions& options)
       : command_({.stream = server.stream, .value_field = options.field, .remember = options.remember, .max_length = options.max_length}),
@@ -43,6 +44,17 @@ class RedisDestination final : public core::Destination {
   void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
   std::uint64_t skipped_records() const override { return skipped_records_; }
   Result<std::string> probe() override { return session_.probe(); }
+  void release() override { session_.close(); }
+  bool suspects_record() const override { return suspects_record_; }
+
+  /// Whether the server or a proxy also ends the connection when the value is the argument of a script that does nothing, but not otherwise.
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override {
+    const auto deadline = Clock::now() + kTimeout;
+    const auto takes = [&](std::string_view value) { return session_.open(deadline) && session_.call({"EVAL", "return 1", "0", value}, deadline); };
+    const bool is_culprit = takes("") && !takes(record.record.value_bytes()) && Clock::now() < deadline && takes("");
+    session_.close();
+    return is_culprit;
+  }
 
  private:
   Result<void> append_to_target(const std::string& stream, const core::Delivery& delivery, Clock::time_point deadline) {
@@ -60,6 +72,8 @@ class RedisDestination final : public core::Destination {
   Result<void> append_or_close(const core::Delivery& delivery, Clock::time_point deadline) {
     reached_script_ = false;
     auto result = append(delivery, deadline);
+    suspects_record_ =
+        !result && reached_script_ && (result.error().sent == core::Sent::maybe || result.error().message.find("Protocol error") != std::string::npos);
     if (!result) session_.close();
     return result;
   }
@@ -97,6 +111,7 @@ class RedisDestination final : public core::Destination {
 
   AppendCommand command_;
   Session session_;
+  bool suspects_record_ = false;
   bool reached_script_ = false;  ///< the last error, if any, was not one of connecting
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };

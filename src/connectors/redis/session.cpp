@@ -29,7 +29,14 @@ Result<void> Session::open(Clock::time_point deadline, const std::function<bool(
     const auto index = (preferred_host_ + tried) % hosts;
     const auto now = Clock::now();
     socket_.emplace(interrupted);
-    auto connected = connect(server_.hosts[index], now + (deadline - now) / static_cast<int>(hosts - tried));
+    const auto host_deadline = now + (deadline - now) / static_cast<int>(hosts - tried);
+    std::string primary;
+    auto connected = connect(server_.hosts[index], host_deadline, primary);
+    if (const auto named = primary; !named.empty()) {
+      socket_.emplace(interrupted);
+      connected = connect(named, host_deadline, primary);
+      if (!connected) connected.error().message += " (at its primary " + named + ")";
+    }
     if (connected) {
       preferred_host_ = index;
       return connected;
@@ -43,7 +50,7 @@ Result<void> Session::open(Clock::time_point deadline, const std::function<bool(
   return core::unavailable(server_.name + " can't be reached: " + causes);
 }
 
-Result<void> Session::connect(const std::string& host, Clock::time_point deadline) {
+Result<void> Session::connect(const std::string& host, Clock::time_point deadline, std::string& primary) {
   FLEXI_TRY(socket_->connect(host, deadline));
   if (server_.tls) {
     FLEXI_TRY(socket_->start_tls(server_.tls, deadline));
@@ -52,7 +59,12 @@ Result<void> Session::connect(const std::string& host, Clock::time_point deadlin
   queue({"ROLE"});
   FLEXI_TRY(const auto reply, read_unchecked(deadline));  // not every login may ask
   const auto role = reply.size() > 1 ? reply[1].text : "";
-  if (role == "slave") return core::unavailable("the server is a read-only replica");
+  if (role == "slave") {
+    queue({"TYPE", server_.stream});
+    FLEXI_TRY(const auto type, read_unchecked(deadline));
+    if (const auto text = type.front().text; text.starts_with("MOVED ")) primary = text.substr(text.rfind(' ') + 1);
+    return core::unavailable("the server is a read-only replica");
+  }
   if (role == "sentinel") return core::unavailable("the server is a Sentinel, which is not supported (list the primary and its replicas instead)");
   FLEXI_TRY(server_.database == 0 ? call({"PING"}, deadline) : call({"SELECT", std::to_string(server_.database)}, deadline));
   return core::ok();
@@ -99,8 +111,14 @@ Result<std::string> Session::probe() {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   FLEXI_TRY(open(deadline));
   if (!server_.stream.empty()) {
-    FLEXI_TRY(const auto type, call({"TYPE", server_.stream}, deadline));
-    if (type.front().text != "stream" && type.front().text != "none") return not_a_stream(server_.name);
+    const auto asked_host = preferred_host_;
+    auto type = call({"TYPE", server_.stream}, deadline);
+    if (preferred_host_ != asked_host) {  // another node of the cluster has the stream
+      FLEXI_TRY(open(deadline));
+      type = call({"TYPE", server_.stream}, deadline);
+    }
+    if (!type && type.error().message.find("'type' command") == std::string::npos) return type.error();  // a login can work without it
+    if (type && type.value().front().text != "stream" && type.value().front().text != "none") return not_a_stream(server_.name);
   }
   const auto setting = [&](std::string_view name) {
     const auto reply = call({"CONFIG", "GET", name}, deadline);  // hosted servers refuse this

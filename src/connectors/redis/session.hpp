@@ -49,7 +49,8 @@ class Session {
 
  private:
   core::Result<Reply> read_unchecked(Clock::time_point deadline, Extent extent = Extent::value);
-  core::Result<void> connect(const std::string& host, Clock::time_point deadline);
+  /// @param primary set if the host is a replica in a cluster, to the node that has the stream
+  core::Result<void> connect(const std::string& host, Clock::time_point deadline, std::string& primary);
   core::Result<void> authenticate(Clock::time_point deadline);
   void redirect(std::string_view host);
 

@@ -16,9 +16,11 @@
 #include <utility>
 
 #include "connectors/redis/fields.hpp"
+#include "connectors/redis/missing_stream.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/redis/session.hpp"
 #include "core/message_id.hpp"
+#include "drivers/endpoint/first_run.hpp"
 #include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::redis {
@@ -108,6 +110,7 @@ class GroupReader {
   /// @return not_found if the stream or the group has been deleted
   Result<void> run(bool resumes) {
     FLEXI_TRY(session_.open(deadline(), [this] { return intake_.stopping(); }));
+    FLEXI_TRY(resumes ? core::ok() : warn_of_missing_stream(session_, intake_, deadline()));
     const auto candidate = "flexiconnect-stream:" + core::MessageId::generate().str();
     FLEXI_TRY(const auto identity, session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
     identity_ = identity.front().text;
@@ -277,7 +280,7 @@ class GroupReader {
 };
 
 /// Reads a stream from its start without a consumer group.
-class RedisPeek final : public core::Source {
+class RedisPeek final : public core::Source, public drivers::FirstRunProbe {
  public:
   RedisPeek(Server server, std::string field) : session_(std::move(server)), field_(std::move(field)) {}
 
@@ -288,11 +291,13 @@ class RedisPeek final : public core::Source {
   }
 
   bool redelivers() const override { return false; }
+  Result<std::string> probe_first_run() override { return probe_existing_stream(session_.server()); }
 
  private:
   Result<void> read(core::Intake& intake) {
     constexpr std::size_t kMaxPeekEntries = 256;
     FLEXI_TRY(session_.open(Clock::now() + kReplyTimeout, [&intake] { return intake.stopping(); }));
+    FLEXI_TRY(warn_of_missing_stream(session_, intake, Clock::now() + kReplyTimeout));
     intake.report_connected();
     std::string last = intake.checkpoint(), buffer;
     while (!intake.stopping()) {
@@ -316,7 +321,7 @@ class RedisPeek final : public core::Source {
   const std::string field_;
 };
 
-class RedisSource final : public core::Source {
+class RedisSource final : public core::Source, public drivers::QueueReader, public drivers::FirstRunProbe {
  public:
   /// @param has_own_group no other application has members in it
   RedisSource(Server server, SourceOptions options, bool has_own_group)
@@ -343,6 +348,8 @@ class RedisSource final : public core::Source {
 
   bool redelivers() const override { return true; }
   Result<std::string> probe() override { return session_.probe(); }
+  Result<std::string> probe_first_run() override { return probe_existing_stream(session_.server()); }
+  Result<bool> can_start_later() override { return true; }
 
  private:
   Session session_;

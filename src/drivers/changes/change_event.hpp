@@ -1,16 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads change events for `apply=changes`. Their format is in docs/guides/changes.md.
+// Reads change events for `apply=changes`. Their formats are in docs/guides/changes.md and debezium.md.
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/record.hpp"
 #include "core/result.hpp"
+#include "drivers/changes/event_format.hpp"
 #include "runtime/text/json_members.hpp"
 
 namespace flexi::drivers::changes {
+
+struct ConnectType;
+
+/// What is known of the values of another program's event.
+struct ForeignOrigin {
+  const ConnectType* row_type = nullptr;  ///< the schema by which they were converted; null: it had none
+  bool is_debezium = false;  ///< by its source or the option
+  bool is_declared = false;  ///< by events=debezium
+};
 
 struct ChangeEvent {
   enum class Kind { none, upsert, remove, truncate };
@@ -22,22 +33,37 @@ struct ChangeEvent {
   std::vector<runtime::JsonMember> key{}, after{};
   std::vector<std::string> unchanged{};   ///< columns that keep their values, and are not in `after`
   std::vector<std::string> json_nulls{};  ///< columns whose null is JSON's, not SQL's
+  const ForeignOrigin* foreign = nullptr;  ///< if set, a destination with typed columns passes the values through ForeignValues
+};
+
+/// A change of a table without a key. It is not idempotent, so only a destination with a cursor row can apply it.
+struct KeylessChange {
+  /// Each is described like an insert of that row. Kind::none: there is no such row.
+  ChangeEvent before{}, after{};
+  std::string_view snapshot_lsn{};  ///< empty unless the row is part of a snapshot
+};
+
+/// Exactly one is set.
+struct ParsedChange {
+  const ChangeEvent* event = nullptr;
+  const KeylessChange* keyless = nullptr;
 };
 
 /// Lifetime/threads: one thread
 class ChangeParser {
  public:
-  /// @return valid until the next call; invalid_argument if the record is no change event
+  ChangeParser();
+  explicit ChangeParser(const AppliedFormat& format);
+  ~ChangeParser();
+
+  /// @return valid until the next call; invalid_argument if the record is no change event, or has no key
   core::Result<const ChangeEvent*> parse(const core::Record& record);
+  /// Also takes the changes of a table without a key.
+  core::Result<ParsedChange> parse_any(const core::Record& record, bool takes_keyless = true);
 
  private:
-  std::string_view member(std::string_view name) const;
-  void read_source();
-  core::Result<void> read_key(const core::Record& record);
-  core::Result<void> read_after();
-
-  runtime::JsonMembers event_parser_, source_parser_, key_parser_, after_parser_;
-  ChangeEvent event_;
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace flexi::drivers::changes

@@ -7,6 +7,7 @@
 #include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/masked_template.hpp"
+#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/text/url_login.hpp"
@@ -26,7 +27,8 @@ int digit(char c) {
 /// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two queues of one server would be
 /// the same. Of no other: a web address has its secrets there.
 constexpr std::pair<std::string_view, std::string_view> kPlaces[] = {
-    {"amqp", "queue"}, {"amqp", "exchange"}, {"amqp", "key"}, {"postgres", "table"}, {"postgres", "changes"}};
+    {"amqp", "queue"},       {"amqp", "exchange"}, {"amqp", "key"},       {"postgres", "table"},
+    {"postgres", "changes"}, {"sqlite", "table"},  {"sqlite", "changes"}, {"mysql", "changes"}};
 
 bool is_place(std::string_view scheme, std::string_view option) {
   return std::any_of(std::begin(kPlaces), std::end(kPlaces), [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
@@ -52,6 +54,11 @@ void split(std::string_view text, char separator, auto each) {
   }
 }
 
+void add_option(Endpoint& endpoint, std::string_view option) {
+  const auto equals = std::min(option.find('='), option.size());
+  endpoint.options.emplace_back(decoded(option.substr(0, equals)), decoded(option.substr(std::min(equals + 1, option.size()))));
+}
+
 Result<Endpoint> parse_expanded(std::string_view url) {
   Endpoint endpoint;
   if (url == "-") {
@@ -70,7 +77,7 @@ Result<Endpoint> parse_expanded(std::string_view url) {
     split(rest.substr(question + 1), '&', [&](std::string_view option) {
       const auto equals = std::min(option.find('='), option.size());
       if (is_place(endpoint.scheme, option.substr(0, equals))) place.append(place.empty() ? "?" : "&").append(option);
-      endpoint.options.emplace_back(decoded(option.substr(0, equals)), decoded(option.substr(std::min(equals + 1, option.size()))));
+      add_option(endpoint, option);
     });
     rest = rest.substr(0, question);
   }
@@ -101,9 +108,19 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   return endpoint;
 }
 
+/// The options of an HTTP address are those of its fragment. The names of its query get the prefix '?', so that none is taken for ours.
+Result<Endpoint> parse_with_fragment(std::string_view url) {
+  const auto fragment = runtime::find_option_fragment(url);
+  FLEXI_TRY(auto endpoint, parse_expanded(url.substr(0, fragment)));
+  if (!endpoint.scheme.starts_with("http")) return endpoint;
+  for (auto& option : endpoint.options) option.first.insert(0, "?");
+  split(fragment == url.npos ? "" : url.substr(fragment + 1), '&', [&](std::string_view option) { add_option(endpoint, option); });
+  return endpoint;
+}
+
 Result<Endpoint> parse_masked(std::string_view url) {
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
-  auto parsed = parse_expanded(expanded);
+  auto parsed = parse_with_fragment(expanded);
   const auto written = runtime::name_of_address(url);
   if (!parsed && expanded != url) return core::invalid_argument(runtime::mask_secrets(written) + " does not expand to a valid address");
   FLEXI_TRY(auto endpoint, std::move(parsed));
@@ -134,6 +151,9 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
   for (auto& [option, value] : options) {
     const auto is_named = [&name = option](const runtime::SettingInfo& setting) { return setting.key == name; };
     const auto setting = std::find_if(known.begin(), known.end(), is_named);
+    if (setting == known.end() && option == "events")
+      return wrong("has no option \"events\": it belongs on the change source (PostgreSQL or MongoDB), "
+                   "as in postgres://host/shop?changes=orders&events=debezium, or on a destination with apply=changes");
     if (setting == known.end()) {
       std::string names;
       std::set<std::string> keys;

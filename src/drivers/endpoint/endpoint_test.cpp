@@ -29,7 +29,8 @@ TEST(Endpoint, IsReadAsPeopleWriteIt) {
         .path = "erp",
         .options = {{"queue", "orders"}, {"prefetch", "5"}},
         .name = "amqp://host/erp?queue=orders"}},
-      {"https://host/hook?key=secret", {.scheme = "https", .hosts = {"host"}, .path = "hook", .options = {{"key", "secret"}}, .name = "https://host/hook"}},
+      {"https://host/hook?key=secret#id=n",
+       {.scheme = "https", .hosts = {"host"}, .path = "hook", .options = {{"?key", "secret"}, {"id", "n"}}, .name = "https://host/hook"}},
       {"-", {.scheme = "file", .path = "-", .name = "-"}}};
   for (auto& [url, wanted] : table) {
     auto read = Endpoint::parse(url);

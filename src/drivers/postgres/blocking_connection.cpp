@@ -18,6 +18,7 @@ using std::chrono::milliseconds;
 struct BlockingConnection::Impl {
   ConnectionPtr connection;
   bool broken = false;
+  bool is_synchronised = false;  ///< the last pipeline has been read to its end
   std::function<bool()> interrupted;
   std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
   std::optional<StatementCache> statements;
@@ -72,8 +73,41 @@ core::Error BlockingConnection::lost(const std::string& words) {
 bool BlockingConnection::is_broken() const { return impl_->broken || PQstatus(impl_->connection.get()) != CONNECTION_OK; }
 
 Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<Value>& values, milliseconds patience) {
-  auto* connection = impl_->connection.get();
   const auto until = std::chrono::steady_clock::now() + patience;
+  FLEXI_TRY(const auto name, prepared_name(sql, values.size(), until));
+  FLEXI_TRY(send(sql, name, values));
+  return read_answer(until);
+}
+
+Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundStatement> statements, milliseconds timeout) {
+  auto* connection = impl_->connection.get();
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  if (!PQenterPipelineMode(connection)) return lost(words_of(connection));
+  for (const auto& statement : statements) {
+    FLEXI_TRY(send(statement.sql, "", statement.values));
+  }
+  if (!PQpipelineSync(connection)) return lost(words_of(connection));
+  Result<std::vector<Rows>> answers = std::vector<Rows>();
+  // The last answer is that of the synchronisation point, where a commit can still fail.
+  for (impl_->is_synchronised = false; !impl_->is_synchronised;) {
+    auto answer = read_answer(deadline);
+    if (is_broken()) return answer ? lost(words_of(connection)) : std::move(answer).error();
+    if (answers && !answer) answers = std::move(answer).error();
+    else if (answers && !impl_->is_synchronised) answers.value().push_back(std::move(answer).value());
+  }
+  if (!PQexitPipelineMode(connection)) return lost(words_of(connection));
+  return answers;
+}
+
+Result<std::vector<ResultColumn>> BlockingConnection::columns_of(const std::string& sql, milliseconds timeout) {
+  std::vector<ResultColumn> columns;
+  FLEXI_TRY(send(sql, "", {}));
+  FLEXI_TRY(read_answer(std::chrono::steady_clock::now() + timeout, &columns));
+  return columns;
+}
+
+Result<void> BlockingConnection::send(const std::string& sql, const std::string& name, const std::vector<Value>& values) {
+  auto* connection = impl_->connection.get();
   std::vector<const char*> texts;
   std::vector<int> lengths, formats;
   for (auto& value : values) {
@@ -81,12 +115,11 @@ Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<V
     lengths.push_back(static_cast<int>(value.bytes.size()));
     formats.push_back(value.binary);
   }
-  FLEXI_TRY(const auto name, prepared_name(sql, values.size(), until));
   const auto count = static_cast<int>(values.size());
   const bool sent = name.empty() ? PQsendQueryParams(connection, sql.c_str(), count, nullptr, texts.data(), lengths.data(), formats.data(), 1)
                                  : PQsendQueryPrepared(connection, name.c_str(), count, texts.data(), lengths.data(), formats.data(), 1);
   if (!sent) return lost(words_of(connection));
-  return read_answer(until);
+  return core::ok();
 }
 
 Result<std::string> BlockingConnection::prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline) {
@@ -185,6 +218,10 @@ Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
   return core::ok();
 }
 
+bool BlockingConnection::is_in_transaction() const { return PQtransactionStatus(impl_->connection.get()) != PQTRANS_IDLE; }
+
+void BlockingConnection::set_interrupted(std::function<bool()> interrupted) { impl_->interrupted = std::move(interrupted); }
+
 bool BlockingConnection::is_alive() {
   pollfd closed{.fd = PQsocket(impl_->connection.get()), .events = POLLRDHUP, .revents = 0};
   return !is_broken() && ::poll(&closed, 1, 0) == 0;
@@ -204,7 +241,7 @@ Result<void> BlockingConnection::flush(Deadline deadline) {
   return core::ok();
 }
 
-Result<Rows> BlockingConnection::read_answer(Deadline deadline) {
+Result<Rows> BlockingConnection::read_answer(Deadline deadline, std::vector<ResultColumn>* columns) {
   auto* connection = impl_->connection.get();
   FLEXI_TRY(flush(deadline));
   Result<Rows> answer = Rows();
@@ -216,7 +253,11 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline) {
     if (!result) break;
     Rows rows(result);
     const auto status = PQresultStatus(result);
-    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) break;
+    impl_->is_synchronised = status == PGRES_PIPELINE_SYNC;
+    if (status == PGRES_PIPELINE_ABORTED) continue;
+    for (int i = 0; columns && i < PQnfields(result); ++i)
+      columns->push_back({.name = PQfname(result, i), .type = PQftype(result, i), .modifier = PQfmod(result, i)});
+    if (status == PGRES_PIPELINE_SYNC || status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) break;
     if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) {
       if (answer) answer = std::move(rows);
     } else {

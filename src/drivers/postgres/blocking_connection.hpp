@@ -2,9 +2,11 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,18 @@
 #include "drivers/postgres/rows.hpp"
 
 namespace flexi::drivers::postgres {
+
+struct BoundStatement {
+  std::string sql;
+  std::vector<Value> values{};
+};
+
+struct ResultColumn {
+  std::string name;
+  std::uint32_t type = 0;  ///< of a domain, its base type
+  int modifier = -1;
+  friend bool operator==(const ResultColumn&, const ResultColumn&) = default;
+};
 
 /// A connection for a thread that may wait: what the sources and destinations of others have. Each statement is a transaction unless it is told otherwise.
 /// Lifetime/threads: one thread at a time
@@ -27,6 +41,10 @@ class BlockingConnection {
   /// One statement; binary results.
   /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the connection is of no use any more
   core::Result<Rows> ask(const std::string& sql, const std::vector<Value>& values, std::chrono::milliseconds patience);
+  /// As ask() for each, in one round trip and one transaction. @return the first error, after which no statement has run
+  core::Result<std::vector<Rows>> ask_all(std::span<const BoundStatement> statements, std::chrono::milliseconds timeout);
+  /// Runs one query, and describes its result.
+  core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
   /// Runs COPY … FROM STDIN. @param next_chunk empty at the end
@@ -45,6 +63,9 @@ class BlockingConnection {
   bool is_broken() const;
   /// Also notices that the server has closed an idle connection.
   bool is_alive();
+  bool is_in_transaction() const;
+  /// As the argument of open().
+  void set_interrupted(std::function<bool()> interrupted);
   /// Until a channel that was LISTENed to has something to say, or the time has passed. @return whether it had
   core::Result<bool> wait_for_notice(std::chrono::milliseconds patience);
 
@@ -56,10 +77,12 @@ class BlockingConnection {
   core::Result<bool> is_direct(std::chrono::milliseconds timeout);
   /// @return the name under which it is prepared; empty: it is not
   core::Result<std::string> prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline);
+  /// @param name of the prepared statement; empty: it is not prepared
+  core::Result<void> send(const std::string& sql, const std::string& name, const std::vector<Value>& values);
   core::Result<void> receive(Deadline deadline, short events);
   core::Result<void> flush(Deadline deadline);
   /// Reads results until the statement has ended or has entered COPY mode.
-  core::Result<Rows> read_answer(Deadline deadline);
+  core::Result<Rows> read_answer(Deadline deadline, std::vector<ResultColumn>* columns = nullptr);
   core::Error lost(const std::string& words);
   std::unique_ptr<Impl> impl_;
   std::string state_;

@@ -19,15 +19,20 @@ FLEXI_LATE(libpq, PQconninfoParse);
 FLEXI_LATE(libpq, PQconsumeInput);
 FLEXI_LATE(libpq, PQenterPipelineMode);
 FLEXI_LATE(libpq, PQerrorMessage);
+FLEXI_LATE(libpq, PQexitPipelineMode);
 FLEXI_LATE(libpq, PQfinish);
 FLEXI_LATE(libpq, PQflush);
+FLEXI_LATE(libpq, PQfmod);
+FLEXI_LATE(libpq, PQfname);
 FLEXI_LATE(libpq, PQfreemem);
+FLEXI_LATE(libpq, PQftype);
 FLEXI_LATE(libpq, PQgetCopyData);
 FLEXI_LATE(libpq, PQgetResult);
 FLEXI_LATE(libpq, PQgetisnull);
 FLEXI_LATE(libpq, PQgetlength);
 FLEXI_LATE(libpq, PQgetvalue);
 FLEXI_LATE(libpq, PQisBusy);
+FLEXI_LATE(libpq, PQnfields);
 FLEXI_LATE(libpq, PQnotifies);
 FLEXI_LATE(libpq, PQntuples);
 FLEXI_LATE(libpq, PQparameterStatus);
@@ -47,5 +52,6 @@ FLEXI_LATE(libpq, PQsetNoticeProcessor);
 FLEXI_LATE(libpq, PQsetnonblocking);
 FLEXI_LATE(libpq, PQsocket);
 FLEXI_LATE(libpq, PQstatus);
+FLEXI_LATE(libpq, PQtransactionStatus);
 
 }  // namespace flexi::drivers::postgres

@@ -24,8 +24,8 @@ class Acks {
   void finished(std::uint64_t tag) { set(tag, State::finished); }
   /// Answered apart (rejected): the run goes on over it.
   void settled(std::uint64_t tag) { set(tag, State::settled); }
-  /// What to send now.
-  std::vector<Ack> collect() {
+  /// What to send now. @param singly also those behind an open one, which need a frame each
+  std::vector<Ack> collect(bool singly = true) {
     std::vector<Ack> acks;
     std::uint64_t last = 0, count = 0;
     while (!states_.empty() && states_.front() != State::open) {
@@ -34,6 +34,7 @@ class Acks {
       ++first_;
     }
     if (last != 0) acks.push_back({last, count > 1});
+    if (!singly && !states_.empty()) return acks;
     if (dirty_ > 0) {
       for (std::size_t i = 0; i < states_.size(); ++i) {
         if (states_[i] != State::finished) continue;
@@ -45,6 +46,7 @@ class Acks {
     dirty_ = 0;
     return acks;
   }
+  bool may_have_singles() const { return dirty_ > 0; }
   void clear() { states_.clear(), dirty_ = 0; }
   std::size_t size() const { return states_.size(); }
 

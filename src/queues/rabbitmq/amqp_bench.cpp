@@ -222,10 +222,12 @@ int main(int argc, char** argv) {
   const int waiting = Bare(url).count();
   Null null;
   {
-    const Figure figure;
     auto server = std::move(transport->serve(null)).value();
+    shards.run(until_empty(&null, 1));
+    const int before = null.handled;
+    const Figure figure;
     shards.run(until_empty(&null, waiting));
-    figure.report("consumed, ours, null handler, connecting included", waiting);
+    figure.report("consumed, ours, null handler", waiting - before);
     shards.run(stop(server.get()));
   }
   {

@@ -273,11 +273,20 @@ void Consumer::count_down() {
   if (--in_hand_ == 0) drained_.cancel();
 }
 
-void Consumer::flush_acks() {
+void Consumer::flush_acks(bool singly) {
   flushing_ = false;
   if (!connection_) return;
-  for (auto& lane : lanes_)
-    for (auto& ack : lane->acks.collect()) connection_->ack(lane->channel, ack.tag, ack.multiple);
+  for (auto& lane : lanes_) {
+    for (auto& ack : lane->acks.collect(singly || stopping_ || lane->sequencer)) connection_->ack(lane->channel, ack.tag, ack.multiple);
+    if (lane->acks.may_have_singles() && !std::exchange(awaits_singles_, true)) scope_.spawn(flush_singles());
+  }
+}
+
+/// Workers finish out of order, and each frame costs RabbitMQ about as much as a delivery. After a moment, most gaps have closed.
+core::awaitable<void> Consumer::flush_singles() {
+  co_await wait_until(Clock::now() + std::chrono::milliseconds(10));
+  awaits_singles_ = false;
+  flush_acks(true);
 }
 
 core::awaitable<void> Consumer::drained(Clock::time_point until) {

@@ -120,7 +120,8 @@ class Consumer final : public core::Server, public RecoveryListener {
   void leave(const Taken& taken);
   void end(const Taken& taken, std::optional<core::Error> failure = {});
   void count_down();
-  void flush_acks();
+  void flush_acks(bool singly = false);
+  core::awaitable<void> flush_singles();
   core::awaitable<void> drained(core::CallContext::Clock::time_point until);
 
   std::unique_ptr<Shared> shared_;
@@ -140,7 +141,7 @@ class Consumer final : public core::Server, public RecoveryListener {
   std::vector<std::pair<Taken, core::Result<core::Reply>>> results_;
   std::mutex results_mutex_;
   std::size_t next_hands_ = 0, in_hand_ = 0;
-  bool flushing_ = false;
+  bool flushing_ = false, awaits_singles_ = false;
   Publisher publisher_;
   Rescue rescue_;
   RecoveringConnection recovering_;  ///< last: it tells the rest

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "runtime/config/masked_template.hpp"
+#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/url_login.hpp"
@@ -44,11 +45,24 @@ std::string mask_plain_address(std::string_view address, std::vector<std::string
   return without_login(masked);
 }
 
+std::string mask_option_fragment(std::string_view fragment) {
+  std::string masked;
+  while (!fragment.empty()) {
+    const auto option = fragment.substr(0, find_outside_references(fragment, "&", 1));
+    const auto prefix = option.substr(0, option.find('=') + 1), value = option.substr(prefix.size());
+    const bool is_secret = (prefix.find("header") != prefix.npos || prefix.ends_with("secret=")) && !is_reference(value);
+    masked.append(prefix).append(is_secret ? "***" : prefix.ends_with("url=") ? mask_plain_address(value, nullptr) : value);
+    fragment.remove_prefix(option.size());
+  }
+  return masked;
+}
+
 }  // namespace
 
 std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets) {
   const MaskedTemplate masked(address);
-  return masked.unmask(mask_plain_address(masked.text, secrets));
+  const auto fragment = std::min(find_option_fragment(masked.text), masked.text.size());
+  return masked.unmask(mask_plain_address(masked.text.substr(0, fragment), secrets) + mask_option_fragment(masked.text.substr(fragment)));
 }
 
 }  // namespace flexi::runtime

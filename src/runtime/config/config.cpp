@@ -324,10 +324,18 @@ class Reader final : public EachField<Reader> {
         problems.push_back({key, "a name may contain only letters, digits, - and _" + in_file()});
         continue;
       }
-      const bool is_group = tables_.contains(key) || std::any_of(keys_.begin(), keys_.end(), [&](auto& known) { return known.starts_with(key + "."); });
+      const auto first_inside = keys_.lower_bound(key + ".");
+      const bool is_group = tables_.contains(key) || (first_inside != keys_.end() && first_inside->starts_with(key + "."));
       if (auto* inner = node.as_table(); inner && is_group) find_unknown_in(*inner, key + ".");
-      else if (!keys_.contains(key)) problems.push_back({key, unknown(key, keys_) + in_file()});
+      else if (!keys_.contains(key)) problems.push_back({key, unknown(key, keys_near(prefix)) + in_file()});
     }
+  }
+  /// In a section that the user names, only its own keys: there may be thousands of such sections.
+  std::set<std::string> keys_near(const std::string& prefix) const {
+    const auto table_end = prefix.find('.'), section_end = prefix.find('.', table_end + 1);
+    if (section_end == prefix.npos || !tables_.contains(prefix.substr(0, table_end))) return keys_;
+    const auto section = prefix.substr(0, section_end);
+    return {keys_.lower_bound(section + "."), keys_.lower_bound(section + "/")};
   }
   std::string in_file() const { return sources_.file_name ? " (" + *sources_.file_name + ")" : ""; }
 

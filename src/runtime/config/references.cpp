@@ -5,6 +5,7 @@
 #include <cctype>
 #include <cstdlib>
 
+#include "runtime/config/option_fragment.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::runtime {
@@ -80,11 +81,12 @@ Result<std::string> expand_references(std::string_view text, std::vector<std::st
 
 Result<std::string> expand_address(std::string_view address, std::vector<std::string>* values) {
   const auto login = login_range(address);
-  const auto query = find_outside_references(address, "?");
+  const auto query = std::min(find_outside_references(address, "?"), find_option_fragment(address));
   return expand_each(address, values, [&](std::size_t at) { return (at >= login.first && at < login.second) || at > query; });
 }
 
 std::string name_of_address(std::string_view address) {
+  address = address.substr(0, find_option_fragment(address));
   const auto [begin, end] = login_range(address);
   return std::string(address.substr(0, find_outside_references(address, "?"))).erase(begin, end - begin);
 }

@@ -126,6 +126,9 @@ Tls::Context Tls::load(runtime::Problems& problems) const {
   if (end_ == End::server)
     SSL_CTX_set_cert_verify_callback(
         raw, [](X509_STORE_CTX* chain, void* self) { return verify_peer(chain, self); }, const_cast<Tls*>(this));
+  // A sender that only writes, as in syslog, never reads TLS 1.3's tickets. Its close() then resets the connection and discards its unsent data.
+  // The clients that resume sessions speak HTTP, which has ALPN.
+  if (alpn_.empty()) SSL_CTX_set_num_tickets(raw, 0);
   if (!alpn_.empty()) {
     SSL_CTX_set_alpn_protos(raw, reinterpret_cast<const unsigned char*>(alpn_.data()), static_cast<unsigned>(alpn_.size()));
     SSL_CTX_set_alpn_select_cb(raw, take_protocol, const_cast<std::string*>(&alpn_));

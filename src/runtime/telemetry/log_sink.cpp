@@ -83,7 +83,8 @@ LogSink::LogSink(LogLevel least, LogFormat format) : impl_(std::make_unique<Impl
   impl_->json = format == LogFormat::json || (format == LogFormat::automatic && ::isatty(STDERR_FILENO) == 0);
   auto sink = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
   impl_->logger = std::make_shared<spdlog::logger>("flexiconnect", std::move(sink));
-  impl_->logger->set_pattern(impl_->json ? "%v" : "%H:%M:%S.%e %^%-7l%$ %v");
+  const std::string erase_progress_line = ::isatty(STDERR_FILENO) != 0 ? "\r\x1b[K" : "";
+  impl_->logger->set_pattern(impl_->json ? "%v" : erase_progress_line + "%H:%M:%S.%e %^%-7l%$ %v");
   impl_->logger->set_level(spd_level(least));
   impl_->logger->flush_on(spdlog::level::debug);
 }

@@ -4,7 +4,7 @@ find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 flexi_library(flexi_broker
   SOURCES broker.cpp broker_options.cpp checked_letters.cpp custom_action_options.cpp destination_options.cpp ledger_service.cpp log_tails.cpp make_broker.cpp payload_digest.cpp payload_size.cpp published_letters.cpp published_messages.cpp published_notes.cpp
           published_tracker.cpp receipts.cpp remote_sources.cpp route.cpp way_board.cpp
-          answer_cache.cpp key_scope.cpp outage_detector.cpp
+          answer_cache.cpp key_scope.cpp outage_detector.cpp batch_body.cpp
   LINKS flexi_policies flexi_net
   PRIVATE_LINKS OpenSSL::Crypto simdjson::simdjson)
 flexi_test(broker_test

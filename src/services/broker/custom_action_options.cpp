@@ -99,7 +99,8 @@ void check_webhooks(Problems& problems, const std::string& name, CustomActionOpt
   runtime::append_problems(problems, name, runtime::check_described([&action](runtime::OptionVisitor& v) { action.describe_webhooks(v); }));
   const bool to_web = std::any_of(action.to.begin(), action.to.end(), [](auto& entry) { return entry.url.starts_with("http") || entry.url.starts_with("${"); });
   if (!to_web && !action.secret_file.empty()) problems.push_back({name + ".secret_file", "applies only to https:// and http:// destinations, and `to` has none"});
-  if (!to_web && action.public_only) problems.push_back({name + ".public_only", "applies only to https:// and http:// destinations, and `to` has none"});
+  const bool from_web = std::any_of(action.from.begin(), action.from.end(), [](auto& entry) { return entry.url.starts_with("http"); });
+  if (!to_web && !from_web && action.public_only) problems.push_back({name + ".public_only", "applies only to https:// and http:// destinations and sources, and the action has none"});
   const bool is_signed = !action.hook.empty() && action.hook != "open";
   if (is_signed && action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "is required: the secret that the sender signs with; or set hook = \"open\" to accept any sender"});
   if (!is_signed && !action.hook_secret_file.empty()) problems.push_back({name + ".hook_secret_file", "requires a signature scheme: hook = \"github\", \"stripe\", \"slack\" or \"standard\""});
@@ -179,7 +180,7 @@ void CustomActionOptions::describe_journal(runtime::OptionVisitor& v) {
 
 void CustomActionOptions::describe_webhooks(runtime::OptionVisitor& v) {
   v.field("secret_file", secret_file, "File with the Standard Webhooks secret that signs requests to the webhooks in `to`: whsec_ and base64; two lines during a rotation");
-  v.field("public_only", public_only, "Refuse webhooks in `to` that lead to private, loopback or link-local addresses; for addresses that untrusted users may set");
+  v.field("public_only", public_only, "Refuse webhooks and HTTP sources that lead to private, loopback or link-local addresses; for addresses that untrusted users may set");
   v.field("hook", hook, "Signature scheme of the webhooks that POST /hooks/<action> accepts; open: any sender. Empty: the path does not exist", {.one_of = "github, stripe, slack, standard, hmac, open"});
   v.field("hook_secret_file", hook_secret_file, "File with the secret that incoming webhooks are signed with; two lines during a rotation");
   v.field("hook_max_body_bytes", hook_max_body_bytes, "Largest body of a webhook; 0: http.max_body_bytes and broker.max_payload_bytes apply",

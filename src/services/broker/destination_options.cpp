@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/broker/destination_options.hpp"
 
+#include "services/broker/batch_body.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::services::broker {
@@ -49,7 +50,12 @@ core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddr
                              .headers = entry.headers,
                              .public_only = action.public_only};
   if (entry.settings.empty()) return options;
-  auto problems = runtime::read_settings(entry, [&options](runtime::OptionVisitor& v) { options.describe(v); });
+  std::string batch_body;
+  auto problems = runtime::read_settings(entry, [&](runtime::OptionVisitor& v) {
+    options.describe(v);
+    v.field(BatchBody::kKey, batch_body, "The JSON body of a batch, with {{ messages }} in place of its array");
+  });
+  if (!batch_body.empty() && options.batch == 0) problems.push_back({BatchBody::kKey, "requires batch, the most messages in one request"});
   runtime::append_problems(problems, "retry", options.retry.validate());
   const auto& oauth = options.oauth;
   runtime::append_problems(problems, "oauth", runtime::check_fields(oauth));
@@ -59,6 +65,7 @@ core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddr
   if (options.concurrency > 1 && (options.ordered || options.batch > 0))
     problems.push_back({"concurrency", "must not be set with ordered or batch, which send one request at a time"});
   if (!problems.empty()) return core::invalid_argument(problems.front().path + " " + problems.front().message);
+  FLEXI_TRY(BatchBody::of(entry));
   return options;
 }
 

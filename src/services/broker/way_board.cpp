@@ -27,6 +27,11 @@ void write_rates(JsonWriter& json, const policies::Minute& minute) {
 
 }  // namespace
 
+bool WayBoard::Way::is_failing(const policies::WayFigures::Sample& now) const {
+  const auto calls = static_cast<double>(now.durations.total() - last.durations.total()), errors = now.errors - last.errors;
+  return calls == 0 && errors == 0 ? was_failing : errors >= calls;
+}
+
 WayBoard::Action& WayBoard::action_of(const std::string& name) {
   for (auto& action : actions_)
     if (action.name == name) return action;
@@ -56,7 +61,12 @@ void WayBoard::tick() {
   const auto now = now_();
   for (auto& action : actions_) {
     action.minute.push(now, {action.duration.buckets(), 0});
-    for (auto& way : action.ways) way.minute.push(now, way.figures.sample());
+    for (auto& way : action.ways) {
+      const auto sample = way.figures.sample();
+      way.was_failing = way.is_failing(sample);
+      way.last = sample;
+      way.minute.push(now, sample);
+    }
   }
 }
 
@@ -77,6 +87,7 @@ std::string WayBoard::to_json() const {
       if (refused.count() > 0) json.field("aside_ms", refused.count());
       const auto sample = way.figures.sample();
       json.field("calls", sample.durations.total()).field("errors", static_cast<std::uint64_t>(sample.errors));
+      if (way.is_failing(sample)) json.field("failing", true);
       write_rates(json, way.minute);
       json.field("errors_per_second_60s", rounded(way.minute.over(std::chrono::seconds(60)).errors_per_second)).end_object();
     }

@@ -37,6 +37,11 @@ class WayBoard {
     bool known = true;
     runtime::policies::WayFigures figures;
     runtime::policies::Minute minute{};
+    runtime::policies::WayFigures::Sample last{};  ///< at the last tick
+    bool was_failing = false;
+
+    /// Whether all calls failed in the last second that had any. The circuit opens only after several.
+    bool is_failing(const runtime::policies::WayFigures::Sample& now) const;
   };
   struct Action {
     Action(std::string n, runtime::Metrics::Histogram d) : name(std::move(n)), duration(d) {}

@@ -59,7 +59,7 @@ TEST_F(WayBoardTest, RatesAndErrorsOfEachWay) {
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(call(*broker, contract_request("log")));
   pass(std::chrono::seconds(10));
   // Five calls found out that http is down; the others were spared.
-  EXPECT_THAT(way("log", "http"), HasSubstr("\"state\":\"probing\",\"forbidden\":false,\"calls\":5,\"errors\":5,\"calls_per_second_10s\":0.5"));
+  EXPECT_THAT(way("log", "http"), HasSubstr("\"state\":\"probing\",\"forbidden\":false,\"calls\":5,\"errors\":5,\"failing\":true,\"calls_per_second_10s\":0.5"));
   EXPECT_THAT(way("log", "inproc"), HasSubstr("\"calls\":20,\"errors\":0,\"calls_per_second_10s\":2"));
   EXPECT_THAT(way("log", "inproc"), testing::Not(HasSubstr("\"p99_ms\":null")));
   EXPECT_THAT(board.to_json(), HasSubstr("{\"action\":\"log\",\"calls_per_second_10s\":2,"));

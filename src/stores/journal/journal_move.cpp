@@ -80,7 +80,10 @@ class JournalCopy {
     Parameters p;
     const auto sql = commit_statement(std::exchange(next_, {}), state_.epoch, p);
     bytes_ = 0;
-    FLEXI_TRY(to_.ask(sql, p));
+    FLEXI_TRY(const auto rows, to_.ask(sql + " ORDER BY 1 LIMIT 1", p));
+    Fields answer(rows, 0);
+    if (rows.size() == 0 || answer.number() != 0 || static_cast<Refusal>(answer.numbers().at(1)) != Refusal::none)
+      return core::unavailable("the database has an incompletely restored journal: name an empty database");
     return core::ok();
   }
 

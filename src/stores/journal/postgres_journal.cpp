@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <atomic>
 
+#include "core/write_health.hpp"
 #include "stores/journal/encoding.hpp"
 #include "stores/journal/postgres_format.hpp"
+#include "stores/journal/postgres_generation.hpp"
 #include "stores/journal/postgres_queries.hpp"
 #include "stores/journal/postgres_state.hpp"
 
@@ -25,11 +27,18 @@ const std::string kNoBytes = "''::bytea";
 
 core::Error replaced_journal() { return core::unavailable("the journal has been replaced since this process started: restart it"); }
 
-class PostgresJournal final : public PostgresQueries {
+core::Error between_generations() {
+  auto error = core::unavailable("the journal is being restored, or its database has just restarted; if a restore has failed, repeat it");
+  error.retry_after = std::chrono::seconds(1);
+  return error;
+}
+
+class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
  public:
   using PostgresQueries::PostgresQueries;
 
   bool has_extended_entries() const override { return has_extended_entries_; }
+  std::string write_failure() const override { return pool().write_failure(); }
 
   Result<Snapshot> load() override {
     FLEXI_TRY(
@@ -71,22 +80,19 @@ class PostgresJournal final : public PostgresQueries {
 
   Result<Changes> poll() override {
     std::lock_guard lock(poll_mutex_);
-    Parameters p;
-    const auto is_changed = "(" + kServerStart + " <> " + p.one(polled_server_) + " OR (id, version) NOT IN (SELECT * FROM " +
-                            p.table(polled_versions_, [](auto& entry) { return std::tuple(entry.first, entry.second); }) + "))";
-    const auto membership =
-        "convert_to((SELECT concat(sum(token + retries)) FROM flexi_journal_leases) || (SELECT concat_ws(' ', '', count(*), sum(version), count(*) "
-        "FILTER (WHERE expires_at > " +
-        kDatabaseNow + ")) FROM flexi_journal_nodes), 'UTF8')";
-    FLEXI_TRY(const auto rows, pool().ask(state_query(is_changed, is_changed, membership), p, Lane::heartbeat));
-    FLEXI_TRY(auto answer, read_state(rows));
-    polled_server_ = answer.numbers[0];
-    constexpr auto kStoredBits = (std::uint64_t{1} << kGenerationShift) - 1;
+    FLEXI_TRY(auto answer, read_changes());
+    if (is_rewound(answer)) {
+      FLEXI_TRY(pool().ask("UPDATE flexi_journal_leases SET retries = 0 WHERE endpoint = 0 AND server + retries = " + std::to_string(polled_generation_), {},
+                           Lane::heartbeat));
+      return between_generations();
+    }
+    if (answer.numbers[0] != polled_generation_) polled_versions_.clear();
+    polled_generation_ = answer.numbers[0];
     for (const auto& row : answer.state.flows) polled_versions_[row.id] = row.version & kStoredBits;
     for (const auto& row : answer.state.cursors) polled_versions_[row.id] = row.version & kStoredBits;
     // A failover can take the counter back to a value that has been seen.
-    const auto configuration = static_cast<std::int64_t>(generation_of(polled_server_)) + answer.numbers[1];
-    return Changes{std::move(answer.state), configuration, answer.membership + " " + std::to_string(polled_server_)};
+    const auto configuration = static_cast<std::int64_t>(generation_of(polled_generation_)) + answer.numbers[1];
+    return Changes{std::move(answer.state), configuration, answer.membership + " " + std::to_string(polled_generation_)};
   }
 
   Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease, std::optional<std::chrono::milliseconds> forget_after) override {
@@ -103,11 +109,12 @@ class PostgresJournal final : public PostgresQueries {
         " RETURNING t.*), gone AS (DELETE FROM flexi_journal_nodes WHERE " +
         forgotten + " RETURNING id) " + node + "own UNION ALL " + node + "flexi_journal_nodes WHERE id <> " + id +
         " AND id NOT IN (SELECT id FROM gone) UNION ALL SELECT 2, ARRAY[endpoint, slot, token, retries, (server <> " + kServerStart +
-        ")::int], node, '', '', '', '' FROM flexi_journal_leases";
+        ")::int], node, '', '', '', '' FROM flexi_journal_leases WHERE endpoint <> 0";
     FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
     if (stored_format_ < kSharedFormat && lease.count() > 0) {
       FLEXI_TRY(try_raising_format());
     }
+    pool().recheck_writes();
     core::Members members;
     for (int i = 0; i < rows.size(); ++i) {
       Fields f(rows, i);
@@ -139,6 +146,8 @@ class PostgresJournal final : public PostgresQueries {
   }
 
  private:
+  static constexpr auto kStoredBits = (std::uint64_t{1} << kGenerationShift) - 1;
+
   struct Answer {
     Snapshot state;
     std::vector<std::int64_t> numbers;  ///< of kind 0
@@ -146,9 +155,32 @@ class PostgresJournal final : public PostgresQueries {
   };
 
   static std::string state_query(const std::string& flows, const std::string& cursors, const std::string& membership = kNoBytes) {
-    return "SELECT 0, ARRAY[" + kServerStart + ", configuration, format], " + kEpochColumn + ", " + membership + ", " + kNoBytes +
+    return "SELECT 0, ARRAY[" + kGeneration + ", configuration, format], " + kEpochColumn + ", " + membership + ", " + kNoBytes +
            " FROM flexi_journal_state UNION ALL SELECT " + kFlowColumns + " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns +
            " FROM flexi_journal_cursors WHERE " + cursors;
+  }
+
+  /// Begins the next generation if one is due.
+  Result<Answer> read_changes() {
+    Parameters p;
+    const auto is_changed = "(" + kGeneration + " <> " + p.one(polled_generation_) + " OR (id, version) NOT IN (SELECT * FROM " +
+                            p.table(polled_versions_, [](auto& entry) { return std::tuple(entry.first, entry.second); }) + "))";
+    const auto membership =
+        "convert_to((SELECT concat(sum(token + retries)) FROM flexi_journal_leases) || (SELECT concat_ws(' ', '', count(*), sum(version), count(*) "
+        "FILTER (WHERE expires_at > " +
+        kDatabaseNow + ")) FROM flexi_journal_nodes), 'UTF8')";
+    const auto sql = state_query(is_changed, is_changed, membership);
+    FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
+    if (auto answer = read_state(rows)) return answer;
+    FLEXI_TRY(pool().ask(begin_generation_statement(polled_generation_ == 0 ? Unmarked::is_current : Unmarked::is_restored), {}, Lane::heartbeat));
+    FLEXI_TRY(const auto repeated, pool().ask(sql, p, Lane::heartbeat));
+    return read_state(repeated);
+  }
+
+  /// The marker does not show a restore of single tables, or of a virtual machine with its memory.
+  bool is_rewound(const Answer& answer) {
+    const auto is_older = [this](const auto& row) { return (row.version & kStoredBits) < polled_versions_[row.id]; };
+    return answer.numbers[0] == polled_generation_ && (std::ranges::any_of(answer.state.flows, is_older) || std::ranges::any_of(answer.state.cursors, is_older));
   }
 
   Result<void> try_raising_format() {
@@ -177,15 +209,16 @@ class PostgresJournal final : public PostgresQueries {
       case Refusal::other_journal: return replaced_journal();
       case Refusal::fenced: return core::conflict("this process has lost its lease");
       case Refusal::already_released: return core::conflict("another process has just replayed or discarded this message");
+      case Refusal::no_generation: return between_generations();
       case Refusal::none: break;
     }
     return std::move(answer.state);
   }
 
-  std::uint64_t generation_of(std::int64_t server_start) {
-    std::lock_guard lock(servers_mutex_);
-    const auto index = static_cast<std::uint64_t>(std::ranges::find(servers_, server_start) - servers_.begin());
-    if (index == servers_.size()) servers_.push_back(server_start);
+  std::uint64_t generation_of(std::int64_t stored) {
+    std::lock_guard lock(generations_mutex_);
+    const auto index = static_cast<std::uint64_t>(std::ranges::find(generations_, stored) - generations_.begin());
+    if (index == generations_.size()) generations_.push_back(stored);
     return index << kGenerationShift;
   }
 
@@ -216,7 +249,8 @@ class PostgresJournal final : public PostgresQueries {
       else if (kind == kPauseKind) state.pauses.push_back({n[0], f.bytes()});
       else state.cursors.push_back(cursor_of(n, f));
     }
-    if (answer.numbers.size() < 2 || (!state.epoch.empty() && state.epoch != pool().epoch())) return replaced_journal();
+    if (!state.epoch.empty() && state.epoch != pool().epoch()) return replaced_journal();
+    if (answer.numbers.size() < 2 || answer.numbers[0] == 0) return between_generations();
     if (answer.numbers.size() > 2) note_format(answer.numbers[2]);
     const auto generation = generation_of(answer.numbers[0]);
     for (auto& row : state.flows) row.version += generation;
@@ -228,10 +262,10 @@ class PostgresJournal final : public PostgresQueries {
   std::atomic<std::chrono::steady_clock::time_point> next_raise_ = opened_at_;
   std::atomic<std::int64_t> stored_format_ = 0;  ///< as last read
   std::atomic<bool> has_extended_entries_ = false;
-  std::mutex servers_mutex_;
-  std::vector<std::int64_t> servers_;  ///< their start times, in the order in which they answered
+  std::mutex generations_mutex_;
+  std::vector<std::int64_t> generations_;  ///< values of kGeneration, in the order in which they were seen
   std::mutex poll_mutex_;              ///< the next two members
-  std::int64_t polled_server_ = 0;
+  std::int64_t polled_generation_ = 0;
   std::map<RowId, std::uint64_t> polled_versions_;
 };
 

@@ -16,8 +16,18 @@ namespace {
 constexpr milliseconds kStatementTimeout{20'000}, kIdleLifetime{10'000};
 constexpr std::size_t kSlowestBytesPerMillisecond = 1000;
 constexpr std::string_view kLockTimedOut = "55P03";
-/// Advisory locks are keyed by this table and a flow's id. Key 0 stands for all flows.
-const std::string kLockClass = "'flexi_journal_state'::regclass::oid";
+/// Longer than the pipeline's delay between attempts, so that a commit that keeps failing is not overruled by a trial.
+constexpr milliseconds kWriteCheckInterval{2'500};
+constexpr std::size_t kMinTrialBytes = 64 << 10, kMaxTrialBytes = 1 << 20;
+
+/// A full disk or quota, an I/O error or a missing privilege.
+bool is_lasting_refusal(std::string_view sqlstate) { return sqlstate == "53100" || sqlstate == "53000" || sqlstate.starts_with("58") || sqlstate == "42501"; }
+
+/// Inserts a batch, and rolls it back.
+std::string trial_write(std::size_t bytes) {
+  return "DO $$ BEGIN INSERT INTO flexi_journal_batches VALUES (0, 0, pg_backend_pid(), '', 0, '', 0, convert_to(repeat('x', " +
+         std::to_string(std::clamp(bytes, kMinTrialBytes, kMaxTrialBytes)) + "), 'UTF8')); RAISE 'undo'; EXCEPTION WHEN raise_exception THEN NULL; END $$";
+}
 
 std::string lock_statements(std::span<const core::RowId> flows, milliseconds stall_time) {
   auto sql = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = 500; SET LOCAL idle_in_transaction_session_timeout = " +
@@ -51,14 +61,42 @@ core::Error ConnectionPool::explain(core::Error error, std::string_view sqlstate
   else if (pg::is_missing_object(sqlstate)) error.message = "its tables are missing: restore them, or restart all processes to begin a new journal";
   else if (error.kind == core::ErrorKind::internal || error.kind == core::ErrorKind::conflict)
     error.message = "the database refuses a statement (SQLSTATE " + std::string(sqlstate) + ")";
+  else if (sqlstate.empty() && abandoned_.waited_for_standby())
+    error.message = "commits wait for a synchronous standby: start it, or remove it from synchronous_standby_names";
   error.message = "the journal in " + info_.where() + ": " + error.message;
   error.kind = core::ErrorKind::unavailable;
   error.retry_after = std::chrono::seconds(1);
   return error;
 }
 
+core::Error ConnectionPool::note_failure(core::Error error, std::string_view sqlstate, std::size_t bytes) {
+  error = explain(std::move(error), sqlstate);
+  if (!is_lasting_refusal(sqlstate)) return error;
+  std::lock_guard lock(mutex_);
+  write_failure_ = error.message;
+  failed_write_bytes_ = bytes;
+  next_write_check_ = Clock::now() + kWriteCheckInterval;
+  return error;
+}
+
+std::string ConnectionPool::write_failure() const {
+  std::lock_guard lock(mutex_);
+  return write_failure_;
+}
+
+void ConnectionPool::recheck_writes() {
+  std::unique_lock lock(mutex_);
+  if (write_failure_.empty() || Clock::now() < next_write_check_) return;
+  const auto planned = next_write_check_ = Clock::now() + kWriteCheckInterval;
+  const auto sql = trial_write(failed_write_bytes_);
+  lock.unlock();
+  const auto written = ask_on_heartbeat_lane(sql, {});
+  lock.lock();
+  if (written && next_write_check_ == planned) write_failure_.clear();
+}
+
 Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
-  Result<Connection> opened = nullptr;
+  Result<std::unique_ptr<pg::BlockingConnection>> opened = nullptr;
   std::string sqlstate;
   const auto interrupted = [this, lane] { return lane == Lane::work && unreachable_; };
   for (std::size_t tried = 0, first = last_host_; tried < info_.hosts.size(); ++tried) {
@@ -79,11 +117,12 @@ Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
   // Parsing and planning a commit takes longer than running it.
   if (auto cached = lane == Lane::work ? opened.value()->cache_statements(stall_time_) : core::ok(); !cached)
     return explain(cached.error(), opened.value()->state());
-  return opened;
+  return std::make_unique<JournalSession>(std::move(opened).value(), abandoned_);
 }
 
 Result<ConnectionPool::Connection> ConnectionPool::connect(Lane lane) {
   FLEXI_TRY(auto connection, dial(lane));
+  abandoned_.terminate(*connection, stall_time_);
   if (!epoch().empty()) return connection;
   const auto found = ensure_schema(*connection);
   if (!found) return explain(unsent(found.error()), connection->state());
@@ -129,10 +168,11 @@ void ConnectionPool::put_back(Connection connection) {
   // After a failover, the others lead to the former primary too.
   if (!connection || connection->is_broken() || pg::is_read_only(connection->state())) idle_.clear();
   else idle_.emplace_back(std::move(connection), Clock::now());
+  connection = nullptr;  // a broken one counts as abandoned before another is opened
   returned_.notify_one();
 }
 
-pg::BlockingConnection* ConnectionPool::transaction_connection() const {
+JournalSession* ConnectionPool::transaction_connection() const {
   std::lock_guard lock(mutex_);
   const auto found = transactions_.find(std::this_thread::get_id());
   return found == transactions_.end() ? nullptr : found->second.get();
@@ -140,16 +180,17 @@ pg::BlockingConnection* ConnectionPool::transaction_connection() const {
 
 Result<pg::Rows> ConnectionPool::ask(const std::string& sql, const Parameters& parameters, Lane lane) {
   if (lane == Lane::heartbeat) return ask_on_heartbeat_lane(sql, parameters);
-  auto timeout = kStatementTimeout;
-  for (const auto& value : parameters.values()) timeout += milliseconds(value.bytes.size() / kSlowestBytesPerMillisecond);
+  std::size_t bytes = 0;
+  for (const auto& value : parameters.values()) bytes += value.bytes.size();
+  const auto timeout = kStatementTimeout + milliseconds(bytes / kSlowestBytesPerMillisecond);
   if (auto* connection = transaction_connection()) {
     auto rows = connection->ask(sql, parameters.values(), timeout);
-    return rows ? rows : explain(unsent(rows.error()), connection->state());  // it is never committed
+    return rows ? rows : note_failure(unsent(rows.error()), connection->state(), bytes);  // it is never committed
   }
   FLEXI_TRY(auto connection, take());
   auto rows = connection->ask(sql, parameters.values(), timeout);
   if (!rows && connection->state().starts_with("08")) rows.error().sent = core::Sent::maybe;  // from a pooler that has lost the server
-  if (!rows) rows = explain(rows.error(), connection->state());
+  if (!rows) rows = note_failure(rows.error(), connection->state(), bytes);
   put_back(std::move(connection));
   return rows;
 }
@@ -167,6 +208,7 @@ Result<pg::Rows> ConnectionPool::ask_on_heartbeat_lane(const std::string& sql, c
     if (!opened) return conclude(true), opened.error();
     heartbeat_ = std::move(opened).value();
   }
+  abandoned_.terminate(*heartbeat_, stall_time_);
   const auto deadline = Clock::now() + stall_time_;
   auto rows = heartbeat_->ask(sql, parameters.values(), stall_time_);
   conclude(!rows && Clock::now() >= deadline);

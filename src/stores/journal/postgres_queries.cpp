@@ -2,6 +2,7 @@
 #include "stores/journal/postgres_queries.hpp"
 
 #include "stores/journal/encoding.hpp"
+#include "stores/journal/postgres_generation.hpp"
 
 namespace flexi::stores::journal {
 
@@ -156,10 +157,12 @@ Result<Offset> PostgresQueries::purge(const core::Transaction::Range& range, cor
       " WHERE d.first_offset <= at_offset AND d.at >= " +
       time + ")";
   const auto limit = p.one(range.end), most = std::to_string(kMaxKeysPerPurge);
+  // The gap before a generation's first offset holds no records, so it must not push keys out.
+  const auto given = p.one(below), first_kept = "CASE WHEN " + given + " < " + kFirstOffset + " THEN 0 ELSE " + given + " END";
   FLEXI_TRY(const auto stop,
             pool_.ask("SELECT coalesce((SELECT at_offset FROM (SELECT at_offset, at, row_number() OVER (ORDER BY at_offset) AS number FROM " + keys +
                           " AND at_offset < " + limit + " ORDER BY at_offset LIMIT " + most + " + 1) k WHERE number > " + most + " OR (at_offset >= " +
-                          p.one(below) + " AND (at >= " + time + " OR " + finished_recently + ")) ORDER BY at_offset LIMIT 1), " + limit + ")",
+                          first_kept + " AND (at >= " + time + " OR " + finished_recently + ")) ORDER BY at_offset LIMIT 1), " + limit + ")",
                       p));
   const auto end = static_cast<Offset>(stop.integer(0, 0));
   if (end == range.first) return end;

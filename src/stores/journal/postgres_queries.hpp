@@ -26,6 +26,7 @@ class PostgresQueries : public core::SharedJournal {
 
  protected:
   ConnectionPool& pool() { return pool_; }
+  const ConnectionPool& pool() const { return pool_; }
 
  private:
   template <class Read>

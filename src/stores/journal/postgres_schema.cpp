@@ -5,9 +5,10 @@
 //   - A flow's batches, keys and held rows are written under its advisory lock. Offsets are therefore committed in order, and no reader can
 //     pass a batch that commits late.
 //   - A transaction of the journal is one statement, whose parts all depend on its fences.
-//   - A fence holds only on the server instance that granted its lease.
+//   - A fence holds only in the generation that granted its lease (see postgres_generation.hpp).
 // Recovery: there is none. After an unknown outcome, the pipeline acquires its lease again, which waits for the statement in doubt.
 #include "stores/journal/postgres_format.hpp"
+#include "stores/journal/postgres_generation.hpp"
 #include "stores/journal/postgres_pool.hpp"
 
 namespace flexi::stores::journal {
@@ -74,7 +75,7 @@ END $$)";
 
 }  // namespace
 
-Result<std::string> ensure_schema(pg::BlockingConnection& connection) {
+Result<std::string> ensure_schema(JournalSession& connection) {
   const std::string select = "SELECT format, " + kEpochColumn + " FROM flexi_journal_state";
   auto state = connection.ask(select, {}, kSchemaTimeout);
   if (!state && connection.state() == "42P01") {
@@ -84,6 +85,7 @@ Result<std::string> ensure_schema(pg::BlockingConnection& connection) {
   FLEXI_TRY(const auto rows, std::move(state));
   if (rows.size() == 0) return core::unavailable("flexi_journal_state is empty: restore the journal, or drop its tables to begin a new one");
   if (rows.integer(0, 0) > kSharedFormat) return core::unavailable("it has the format of a later release: upgrade this process");
+  FLEXI_TRY(connection.run(begin_generation_statement(Unmarked::is_current), kSchemaTimeout));
   return std::string(rows.bytes(0, 1));
 }
 

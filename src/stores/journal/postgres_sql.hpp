@@ -15,6 +15,8 @@ namespace pg = drivers::postgres;
 /// The database's clock and the time at which its server started, in microseconds since 1970.
 inline const std::string kDatabaseNow = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 inline const std::string kServerStart = "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint";
+/// Advisory locks are keyed by this table and a flow's id. Key 0 stands for all flows.
+inline const std::string kLockClass = "'flexi_journal_state'::regclass::oid";
 
 /// The parameters of one statement. Each function returns the SQL that refers to its argument.
 class Parameters {

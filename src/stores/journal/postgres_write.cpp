@@ -7,6 +7,7 @@
 
 #include "stores/journal/encoding.hpp"
 #include "stores/journal/postgres_format.hpp"
+#include "stores/journal/postgres_generation.hpp"
 #include "stores/journal/postgres_state.hpp"
 
 namespace flexi::stores::journal {
@@ -38,7 +39,7 @@ class CommitBuilder {
     add_outcomes();
     add_attempts();
     add_signals();
-    return sql_ + " SELECT 0, ARRAY[" + kServerStart + ", refusal], ''::bytea, ''::bytea, ''::bytea FROM guard" + results_;
+    return sql_ + " SELECT 0, ARRAY[generation, refusal], ''::bytea, ''::bytea, ''::bytea FROM guard" + results_;
   }
 
  private:
@@ -59,7 +60,7 @@ class CommitBuilder {
   /// Leases are locked before any other row, so that a revocation and a fenced commit cannot deadlock.
   void add_guard(std::string_view epoch) {
     const auto& t = transaction_;
-    sql_ = "WITH guard AS MATERIALIZED (SELECT CASE WHEN " + kEpochColumn + " <> " + p_.one(epoch) + " THEN 1";
+    sql_ = "WITH guard AS MATERIALIZED (SELECT generation, CASE WHEN " + kEpochColumn + " <> " + p_.one(epoch) + " THEN 1 WHEN generation = 0 THEN 4";
     if (!t.fences.empty())
       sql_ += " WHEN (SELECT count(*) FROM (SELECT FROM flexi_journal_leases JOIN " +
               p_.table(t.fences, [](auto& row) { return std::tuple(row.endpoint, row.slot, row.token); }) +
@@ -71,15 +72,21 @@ class CommitBuilder {
     if (!t.released.empty())
       sql_ += " WHEN (SELECT count(*) FROM flexi_journal_held WHERE serial = ANY(" + ids(t.released) + ")) < " + p_.one(t.released.size()) + " THEN 3";
     sql_ += " WHEN current_setting('synchronous_commit') <> 'off' THEN 0 WHEN set_config('synchronous_commit', 'on', true) = 'on' THEN 0 END AS refusal"
-            " FROM flexi_journal_state)";
+            " FROM flexi_journal_state, (SELECT " +
+            kGeneration + " AS generation OFFSET 0) g)";
   }
 
   void add_flows_and_sources() {
     const auto by_id = [](auto& row) { return row.id; };
     if (const auto rows = latest(transaction_.flows, by_id); !rows.empty()) {
       const auto columns = [](auto* row) { return std::tuple(row->id, View(row->action), View(row->first_action), row->end, row->bytes); };
+      auto given = p_.table(rows, columns);
+      // A new flow may have the id of one that a restore has lost.
+      if (std::ranges::any_of(rows, [](auto* row) { return row->end == 0; }))
+        given = "(SELECT id, action, first_action, greatest(end_offset, " + kFirstOffset + "), bytes FROM " + given +
+                " f(id, action, first_action, end_offset, bytes)) f";
       results_ += " UNION ALL SELECT " + kFlowColumns + " FROM " +
-                  insert("flows AS t", p_.table(rows, columns),
+                  insert("flows AS t", given,
                          " ON CONFLICT (id) DO UPDATE SET action = EXCLUDED.action, first_action = EXCLUDED.first_action, end_offset = EXCLUDED.end_offset,"
                          " bytes = EXCLUDED.bytes, version = t.version + 1 RETURNING t.*");
     }

@@ -2,6 +2,7 @@
 #include "transports/http/dispatcher.hpp"
 
 #include "drivers/wire/body_text.hpp"
+#include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_fault.hpp"
@@ -178,6 +179,9 @@ core::Result<void> Dispatcher::plan_hook(Plan& plan, const Head& head, const Rou
   plan.context.preauthorized = true;
   plan.context.trace = core::TraceContext::from_traceparent(head.traceparent);
   plan.context.add_hop("hook");
+  if (request.is_get) {
+    FLEXI_TRY(plan.context.hops, drivers::wire::CellHop::hops_of({.is_csv_row = true, .hops = plan.context.hops}));
+  }
   return core::ok();
 }
 

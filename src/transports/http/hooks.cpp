@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "drivers/wire/content.hpp"
+#include "drivers/wire/query_id.hpp"
 #include "runtime/net/origin_names.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
@@ -65,12 +66,6 @@ std::string signature_of(HookKind kind, const HeaderOf& header) {
   const auto list = header("Stripe-Signature");
   const auto first = list.find("v1=");
   return kind == HookKind::stripe && first != list.npos ? std::string(list.substr(first, list.find(',', first) - first)) : std::string();
-}
-
-/// Requests with one delivery id and different stored query fields are different messages.
-std::string id_with_query(const std::string& id, const std::string& query) {
-  const auto suffix = "-" + std::to_string(runtime::name_hash(id + query));
-  return id.substr(0, core::MessageId::kMaxBytes - suffix.size()) + suffix;
 }
 
 }  // namespace
@@ -154,7 +149,8 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
     if (hook.kind == HookKind::github) return core::invalid_argument("the header X-GitHub-Delivery is missing");
     call.request.id = core::MessageId::generate();
   } else {
-    if (const auto& stored = request.is_get ? query.message : query.origin; !stored.empty()) delivery.id = id_with_query(delivery.id, stored);
+    if (const auto& stored = request.is_get ? query.message : query.origin; !stored.empty())
+      delivery.id = drivers::wire::QueryId{.delivery_id = delivery.id, .digest = runtime::name_hash(delivery.id + stored)}.str();
     FLEXI_TRY(call.request.id, core::MessageId::from_key(delivery.id, {}, "the delivery's id"));
   }
   Content content{.bytes = std::string(body), .type = std::string(header("Content-Type")), .key = std::string(header("X-Flexi-Key"))};

@@ -38,6 +38,15 @@ function inside(letter) {
   return details;
 }
 
+/** Only a flow's journal keeps each attempt. */
+function attempts({ action, id, attempts: count }, hasJournal) {
+  const [flow, destination] = String(action).split("@");
+  const href = `#/flows/messages/${encodeURIComponent(flow)}/${encodeURIComponent(id)}`;
+  const element = h("span", {}, words.attempts(count));
+  if (destination) hasJournal.then((has) => has && element.replaceChildren(h("a", { className: "letter-attempts", href }, words.attempts(count))));
+  return element;
+}
+
 const filterOf = (query) => new URLSearchParams([...query].filter(([name]) => name === "action" || name === "reason"));
 
 export function mount(root, { query: first }) {
@@ -46,6 +55,7 @@ export function mount(root, { query: first }) {
   const result = h("p", { className: "notice slim", id: "failed-result", role: "status", hidden: true });
   const rows = h("ul", { className: "plain rows", id: "failed-list", "aria-label": words.label });
   const more = h("button", { type: "button", className: "button ghost wide", id: "failed-more", hidden: true }, texts.list.more);
+  const hasJournal = administer("GET", "/system", undefined, { quiet: true }).then(({ data }) => data?.queue?.kind !== "rabbitmq" || data.processes?.length > 0);
   let left = false;
 
   function tell(text, tone = "good") {
@@ -91,7 +101,7 @@ export function mount(root, { query: first }) {
         ...(letter.answer === undefined ? [] : [h("p", { className: "hint mono clip", dir: "auto" }, JSON.stringify(letter.answer).slice(0, previewed))]),
         h("p", { className: "preview clip", dir: "auto" }, payload.slice(0, previewed)),
         h("p", { className: "hint letter-facts" }, h("span", { className: "tag" }, String(letter.action)),
-          h("span", {}, words.attempts(letter.attempts)), h("span", {}, `${words.accepted} `, time(letter.accepted_at)), h("span", {}, `${words.dead} `, time(letter.dead_at)),
+          attempts(letter, hasJournal), h("span", {}, `${words.accepted} `, time(letter.accepted_at)), h("span", {}, `${words.dead} `, time(letter.dead_at)),
           h("bdi", { className: "mono clip", title: letter.id }, letter.id))),
       h("div", { className: "toolbar" },
         h("button", { type: "button", className: "button small", onclick: replay }, words.replay),

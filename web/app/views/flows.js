@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Flows view: the overview at `#/flows`, the message search at `#/flows/messages`, and the preview of steps at `#/flows/preview`.
+// The Flows view: the overview at `#/flows`, one flow at `#/flows/flow/ACTION`,
+// the message search at `#/flows/messages`, and the preview of steps at `#/flows/preview`.
 
 import { h, notify, viewHead } from "../dom.js";
+import { flowDetails } from "../flow-details.js";
 import { flowOverview } from "../flow-overview.js";
 import { flowPreview } from "../flow-preview.js";
 import { flowSearch } from "../flow-search.js";
@@ -16,7 +18,7 @@ const words = texts.flows;
  */
 export function mount(root, { go, ...first }) {
   const sections = [
-    { href: "#/flows", text: words.overview, make: () => flowOverview(tell, failed) },
+    { href: "#/flows", text: words.overview, make: () => flowOverview(go, failed) },
     { href: "#/flows/messages", text: words.messages, make: () => flowSearch(go, tell, failed) },
     { href: "#/flows/preview", text: words.preview.title, make: () => flowPreview(go, failed) },
   ];
@@ -26,7 +28,7 @@ export function mount(root, { go, ...first }) {
   const content = h("div");
   /** @type {{element: HTMLElement, update?: (address: import("../flow-search.js").Address) => void, leave: () => void} | undefined} */
   let part;
-  let shown = 0;
+  let shown = "";
 
   /** @param {string} text @param {string} [tone] */
   function tell(text, tone = "good") {
@@ -44,13 +46,16 @@ export function mount(root, { go, ...first }) {
 
   /** @param {import("../flow-search.js").Address} address */
   function update({ path: [section, ...path], query }) {
-    const wanted = Math.max(0, sections.findIndex(({ href }) => href === `#/flows/${section}`));
+    const action = section === "flow" ? path[0] : undefined;
+    const { href: wanted, make } = action
+      ? { href: `#/flows/flow/${action}`, make: () => flowDetails(action, tell, failed) }
+      : sections.find(({ href }) => href === `#/flows/${section}`) ?? sections[0];
     if (!part || shown !== wanted) {
       shown = wanted;
       part?.leave();
-      part = sections[shown].make();
+      part = make();
       content.replaceChildren(part.element);
-      links.forEach((link, index) => link.setAttribute("aria-current", String(index === shown)));
+      links.forEach((link, index) => link.setAttribute("aria-current", String(sections[index].href === shown)));
       tell("");
     }
     part.update?.({ path, query });

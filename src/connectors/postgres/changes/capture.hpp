@@ -13,6 +13,8 @@
 #include <algorithm>
 
 #include "connectors/postgres/changes/event_writer.hpp"
+#include "connectors/postgres/changes/table_choice.hpp"
+#include "tables/control_event.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -20,10 +22,23 @@ namespace flexi::connectors::postgres {
 struct Capture {
   core::Intake& intake;
   Catalog& catalog;
+  const tables::Selection& selection;
+  std::map<std::uint32_t, core::TableProgress>& progress;  ///< the counts, by oid
   std::string database, publication;
+  std::string origin{};  ///< tables::Schema::origin
+  TableChoice left_out{};
   std::vector<CapturedTable> tables{};
   ChangePosition position{};
-  bool takes_snapshots = true;
+  bool takes_snapshots = true, owns_publication = true;
+  drivers::changes::WrittenFormat events{};
+
+  /// Before the first start, a table of another owner makes the source ask for a publication instead.
+  TableChoice::Query table_query() const {
+    return {.selection = selection, .publication = owns_publication ? "" : publication, .needs_ownership = owns_publication && position.lsn != 0};
+  }
+  /// The caller pushes it.
+  void add_control_event(const tables::ControlEvent& event);
+  void report_tables();
 
   bool has_snapshot_of(const CapturedTable& table) const {
     const auto found = position.tables.find(table.quoted());
@@ -33,6 +48,12 @@ struct Capture {
     return std::ranges::all_of(tables, [this](auto& table) { return has_snapshot_of(table); });
   }
 };
+
+/// Once the source has started, a table that a pattern selects but that cannot be read does not stop the others.
+core::Result<void> choose_tables(Capture& capture);
+
+/// Marks the tables whose rows at the destinations the stream cannot bring up to date, so that a new snapshot replaces them.
+void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published);
 
 /// Of the tables that have none. It returns early if the intake is stopping, or a table needs a newer snapshot.
 /// @param current a second connection, which sees the catalog outside the snapshot

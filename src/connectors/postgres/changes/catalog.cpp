@@ -13,7 +13,8 @@ constexpr std::chrono::seconds kCatalogTimeout{30};
 
 constexpr const char* kSelectCapturedTable = R"(
 SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistence::text, pg_has_role(relowner, 'USAGE'),
-       has_any_column_privilege(c.oid, 'SELECT'), current_user::text, row_security_active(c.oid)
+       has_any_column_privilege(c.oid, 'SELECT'), current_user::text, row_security_active(c.oid),
+       (SELECT sum(greatest(reltuples, 0))::bigint FROM pg_class WHERE oid = ANY(CASE c.relkind WHEN 'p' THEN ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid) ELSE ARRAY[c.oid] END))
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
 
 // These queries follow pg_inherits, because pg_partition_tree() would wait for locks.
@@ -21,7 +22,9 @@ constexpr const char* kSelectUnpublishable = R"(
 WITH RECURSIVE tree(root, member) AS (
   SELECT id::oid, id::oid FROM unnest($1::text[]) id UNION ALL
   SELECT root, inhrelid FROM tree JOIN pg_inherits ON inhparent = member JOIN pg_class c ON c.oid = inhrelid WHERE relispartition)
-SELECT root::bigint, member::regclass::text, virtual_column
+SELECT root::bigint, member::regclass::text, virtual_column,
+       (SELECT string_agg('ALTER TABLE ' || r.oid::regclass || ' REPLICA IDENTITY FULL', '; ' ORDER BY r.oid)
+        FROM tree t JOIN pg_class r ON r.oid = t.member WHERE t.root = tree.root AND r.relreplident <> 'f')
 FROM tree JOIN pg_class c ON c.oid = member,
      LATERAL (SELECT min(attname::text) FROM pg_attribute WHERE attrelid = member AND attgenerated = 'v' AND NOT attisdropped) v(virtual_column)
 WHERE relkind = 'r' AND CASE relreplident WHEN 'f' THEN virtual_column IS NOT NULL ELSE NOT EXISTS (
@@ -46,13 +49,15 @@ WITH tree AS (
     SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey[0:indnkeyatts - 1])
     WHERE indrelid = c.oid AND CASE relreplident WHEN 'd' THEN indisprimary ELSE indisreplident END) AS identity
   FROM pg_partition_tree($1::oid) JOIN pg_class c ON c.oid = relid WHERE isleaf OR level = 0)
-SELECT leaf.oid::regclass::text, leaf.relkind = 'r' AND leaf.relpersistence = 'p' FROM tree root, tree leaf
+SELECT leaf.oid::regclass::text, leaf.relkind = 'r' AND leaf.relpersistence = 'p',
+       (SELECT string_agg('ALTER TABLE ' || oid::regclass || ' REPLICA IDENTITY FULL', '; ') FROM tree WHERE relreplident <> 'f')
+FROM tree root, tree leaf
 WHERE root.oid = $1::oid AND leaf.oid <> root.oid AND (leaf.relkind <> 'r' OR leaf.relpersistence <> 'p' OR NOT CASE
   WHEN root.relreplident = 'f' THEN leaf.relreplident = 'f'
   ELSE root.identity <> '{}' AND (leaf.relreplident = 'f' OR leaf.identity @> root.identity) END) LIMIT 1)";
 
 constexpr const char* kSelectPublishedColumns =
-    "SELECT attname::text, atttypid::bigint FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
+    "SELECT attname::text, atttypid::bigint, atttypmod FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
     "attisdropped AND attgenerated = '' ORDER BY attnum";
 
 constexpr const char* kSelectKey = R"(
@@ -74,10 +79,10 @@ constexpr const char* kSelectRestrictions = R"(
 SELECT to_jsonb(p) ->> 'rowfilter', jsonb_array_elements_text(to_jsonb(p) -> 'attnames') FROM pg_publication_tables p
 WHERE pubname = $1::text AND schemaname = $2::text AND tablename = $3::text)";
 
-std::string identity_problem(const std::string& table, std::string_view virtual_column) {
+std::string identity_problem(const std::string& table, std::string_view virtual_column, std::string_view statements) {
   const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
   if (virtual_column.empty())
-    return table + " has no replica identity" + effect + "Add a primary key that is not deferrable, or run: ALTER TABLE " + table + " REPLICA IDENTITY FULL";
+    return table + " has no replica identity" + effect + "Add a primary key that is not deferrable, or run: " + std::string(statements);
   return table + " has the virtual generated column " + pg::quoted_name(virtual_column) + " and no key as its replica identity" + effect +
          "Make sure that it has a primary key, and run: ALTER TABLE " + table + " REPLICA IDENTITY DEFAULT";
 }
@@ -88,10 +93,17 @@ Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
   const auto partition = "the partition " + std::string(rows.text(0, 0)) + " of " + table.quoted();
   if (rows.integer(0, 1) == 0) return core::invalid_argument(partition + " is unlogged or foreign, so its changes are not in the WAL");
   return core::invalid_argument(
-      partition + " has another replica identity than its table. Give the table a primary key and all of them REPLICA IDENTITY DEFAULT, or all of them FULL");
+      partition + " has another replica identity than its table. Give the table a primary key and all of them REPLICA IDENTITY DEFAULT, or run: " +
+      std::string(rows.text(0, 2)));
 }
 
 }  // namespace
+
+pg::Value oid_array(std::span<const CapturedTable> tables) {
+  std::vector<std::string> oids(tables.size());
+  std::ranges::transform(tables, oids.begin(), [](auto& table) { return std::to_string(table.oid); });
+  return pg::text_array(oids);
+}
 
 Result<void> set_output_styles(pg::BlockingConnection& connection) {
   FLEXI_TRY(connection.run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits = 3; SET bytea_output = hex;"
@@ -121,6 +133,12 @@ Result<pg::Rows> Catalog::ask(const std::string& sql, const std::vector<pg::Valu
   return rows ? std::move(rows) : with_server_words(std::move(rows).error());
 }
 
+Result<void> Catalog::run(const std::string& sql) {
+  auto rows = connection_->run(sql, kCatalogTimeout);
+  if (!rows) return with_server_words(std::move(rows).error());
+  return core::ok();
+}
+
 Result<void> Catalog::check_wal_level() {
   FLEXI_TRY(const auto rows, ask("SELECT current_setting('wal_level'), pg_is_in_recovery()"));
   if (rows.integer(0, 1) != 0) return core::unavailable("the server is a standby: changes are read from the primary");
@@ -129,13 +147,12 @@ Result<void> Catalog::check_wal_level() {
                                 ". To fix it, run this and restart the server: ALTER SYSTEM SET wal_level = logical");
 }
 
-Result<CapturedTable> Catalog::table(const std::string& written, bool needs_identity) {
-  TableAddress address;
-  address.set_table(written);
-  FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(address.table)}));
-  if (rows.size() == 0) return core::not_found("there is no table " + address.table + " (names are case-sensitive; write schema.table for another schema)");
+Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_identity) {
+  FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(quoted)}));
+  if (rows.size() == 0) return core::not_found("there is no table " + quoted + " (names are case-sensitive; write schema.table for another schema)");
   CapturedTable table{static_cast<std::uint32_t>(rows.integer(0, 0)), std::string(rows.text(0, 1)), std::string(rows.text(0, 2)), rows.text(0, 3) == "p",
                       rows.integer(0, 5) != 0};
+  table.estimated_rows = static_cast<std::uint64_t>(rows.integer(0, 9));
   const auto name = table.quoted();
   if (rows.text(0, 3) != "r" && !table.is_partitioned) return core::invalid_argument(name + " is not a table: name the tables that it reads");
   if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
@@ -149,7 +166,9 @@ Result<CapturedTable> Catalog::table(const std::string& written, bool needs_iden
   FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
   for (int row = 0; row < columns.size(); ++row)
-    table.columns.push_back({std::string(columns.text(row, 0)), static_cast<std::uint32_t>(columns.integer(row, 1))});
+    table.columns.push_back({.name = std::string(columns.text(row, 0)),
+                             .type = static_cast<std::uint32_t>(columns.integer(row, 1)),
+                             .modifier = static_cast<std::int32_t>(columns.integer(row, 2))});
   FLEXI_TRY(table.key, key_of(table.oid));
   for (const auto& column : table.key)
     if (std::ranges::count(table.columns, column, &RelationColumn::name) == 0)
@@ -177,13 +196,10 @@ Result<std::string> Catalog::fingerprint(std::uint32_t table) {
 }
 
 Result<bool> Catalog::have_same_names(std::span<const CapturedTable> tables) {
-  std::vector<std::string> names, oids;
-  for (const auto& table : tables) {
-    names.push_back(table.quoted());
-    oids.push_back(std::to_string(table.oid));
-  }
+  std::vector<std::string> names(tables.size());
+  std::ranges::transform(tables, names.begin(), &CapturedTable::quoted);
   constexpr const char* kSelect = "SELECT FROM unnest($1::text[], $2::text[]) t(name, id) WHERE to_regclass(name)::oid IS DISTINCT FROM id::oid";
-  FLEXI_TRY(const auto renamed, ask(kSelect, {pg::text_array(names), pg::text_array(oids)}));
+  FLEXI_TRY(const auto renamed, ask(kSelect, {pg::text_array(names), oid_array(tables)}));
   return renamed.size() == 0;
 }
 
@@ -193,7 +209,7 @@ Result<std::map<std::uint32_t, std::string>> Catalog::unpublishable(const std::v
   FLEXI_TRY(const auto rows, ask(kSelectUnpublishable, {pg::text_array(oids)}));
   std::map<std::uint32_t, std::string> problems;
   for (int row = 0; row < rows.size(); ++row)
-    problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)), identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2)));
+    problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)), identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2), rows.text(row, 3)));
   return problems;
 }
 

@@ -5,7 +5,9 @@
 #include <span>
 
 #include "connectors/postgres/changes/json_values.hpp"
+#include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/table.hpp"
+#include "tables/schema.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -18,11 +20,17 @@ struct CapturedTable {
   std::vector<std::string> key{};         ///< in the order of its index; empty: it has none
   std::string row_filter{};               ///< of its publication
   std::string fingerprint{};  ///< Catalog::fingerprint(), from before the columns and the key were read
+  TableVersion version{};  ///< from before its snapshot, if it needs one
+  std::uint64_t estimated_rows = 0;
 
   std::string quoted() const { return pg::quoted_name(schema) + "." + pg::quoted_name(name); }
+  std::string display_name() const { return tables::display_name(schema, name); }
   /// For FROM and publications. Tables that inherit from it are left out.
   std::string only() const { return (is_partitioned ? "" : "ONLY ") + quoted(); }
 };
+
+/// For $1::text[].
+pg::Value oid_array(std::span<const CapturedTable> tables);
 
 struct SlotState {
   bool is_ours = false;  ///< it belongs to this database, and uses pgoutput
@@ -43,10 +51,12 @@ class Catalog {
   int major_version() const { return major_version_; }
   /// The server's own words are part of an error's message.
   core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values = {});
+  /// Likewise, several statements.
+  core::Result<void> run(const std::string& sql);
 
   core::Result<void> check_wal_level();
-  /// @param written "orders" or "sales.orders" @return invalid_argument if it cannot be published, or publishing it would break its UPDATEs
-  core::Result<CapturedTable> table(const std::string& written, bool needs_identity);
+  /// @param quoted as in SQL @return invalid_argument if it cannot be published, or publishing it would break its UPDATEs
+  core::Result<CapturedTable> table(const std::string& quoted, bool needs_identity);
   core::Result<std::vector<std::string>> key_of(std::uint32_t table);
   core::Result<std::set<std::string>> generated_columns(std::uint32_t table);
   /// A digest of the table's name, columns, key, partitions and files. It takes no lock on the table.

@@ -7,9 +7,11 @@
 
 #include "connectors/postgres/changes/capture.hpp"
 #include "connectors/postgres/changes/publication_guard.hpp"
+#include "connectors/postgres/changes/table_state.hpp"
 #include "core/destination.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/murmur.hpp"
+#include "tables/mirror_reader.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -28,6 +30,7 @@ std::string default_slot(const std::string& reader, const std::string& database,
   auto name = runtime::in_lower_case(reader.substr(0, 50));
   std::ranges::replace_if(
       name, [](char c) { return kSlotCharacters.find(c) == kSlotCharacters.npos; }, '_');
+  if (reader.starts_with(tables::kMirrorReaderPrefix)) return name;
   return name + "_" + std::to_string(runtime::murmur64(reader + "\n" + database + "\n" + tables) % 1'000'000'000);
 }
 
@@ -45,47 +48,6 @@ Result<void> check_not_restored(Capture& capture) {
   if (!position.has_diverged) return core::ok();
   capture.intake.push(position.str());
   return changes_missed("the server has been restored to an earlier state, or has failed over to a standby that was behind");
-}
-
-/// Explains a missing table, if it was renamed.
-Result<void> check_not_renamed(Capture& capture, const std::string& written) {
-  TableAddress address;
-  address.set_table(written);
-  for (const auto& [name, oid] : capture.position.tables) {
-    if (name != address.table && !name.ends_with("." + address.table)) continue;
-    FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT oid::regclass::text FROM pg_class WHERE oid = $1::oid AND to_regclass($2::text) IS NULL",
-                                                   {pg::number(oid), pg::text(name)}));
-    if (rows.size() == 0) continue;
-    return core::not_found(
-        "the table " + name + " was renamed to " + std::string(rows.text(0, 0)) +
-        ". Rename it back, or write its new name in changes. A copy or a source without a name then starts anew, so empty any mirror and drop the slot " +
-        capture.position.slot);
-  }
-  return core::ok();
-}
-
-/// Marks the tables whose rows at the destinations the stream cannot bring up to date, so that their next snapshot starts with a truncate event.
-void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published) {
-  auto& position = capture.position;
-  auto& tables = capture.tables;
-  const auto partial = std::ranges::find_if(tables, [&position](auto& table) { return position.partial_snapshot.starts_with(std::to_string(table.oid) + " "); });
-  if (partial == tables.end() || !published.contains(partial->oid)) position.partial_snapshot.clear();
-  if (partial != tables.end()) {
-    position.tables.try_emplace(partial->quoted(), 0);
-    std::rotate(tables.begin(), partial, partial + 1);  // another table's snapshot would overwrite its last key
-  }
-  for (const auto& table : tables) {
-    position.keys.try_emplace(table.quoted(), key_digest(table.key));
-    // A renamed table's mirror may have been renamed too.
-    if (std::ranges::any_of(position.tables, [&table](auto& entry) { return entry.second == table.oid; })) position.tables.try_emplace(table.quoted(), 0);
-  }
-  for (auto& [name, oid] : position.tables) {
-    const auto table = std::ranges::find(tables, name, &CapturedTable::quoted);
-    if (oid == 0 || (table != tables.end() && table->oid == oid && published.contains(oid))) continue;
-    oid = 0;
-    if (table == tables.end()) continue;
-    capture.intake.report_lost(0, name + " was replaced, or had left the publication" + (capture.takes_snapshots ? "; a new snapshot follows" : ""));
-  }
 }
 
 class ChangeSource final : public core::Source {
@@ -110,6 +72,16 @@ class ChangeSource final : public core::Source {
     return found ? std::move(found) : named(std::move(found).error());
   }
 
+  Result<core::SourcePlan> plan() override {
+    FLEXI_TRY(auto catalog, Catalog::open(address_, {}));
+    FLEXI_TRY(const auto choice, TableChoice::of(catalog, {.selection = selection_, .publication = options_.publication, .needs_identity = false}));
+    core::SourcePlan plan;
+    for (const auto& table : choice.tables) plan.tables.push_back({.name = table.display_name(), .estimated_rows = table.estimated_rows});
+    FLEXI_TRY(plan.not_copied, list_not_copied(catalog));
+    if (const auto inspected = inspect({}); !inspected) plan.problems.push_back(inspected.error().message);
+    return plan;
+  }
+
  private:
   using Interrupted = std::function<bool()>;
   using Published = std::optional<std::set<std::uint32_t>>;
@@ -118,27 +90,23 @@ class ChangeSource final : public core::Source {
   const std::string& configured_slot() const { return options_.slot.empty() ? default_slot_ : options_.slot; }
   const std::string& publication_of(const std::string& slot) const { return options_.publication.empty() ? slot : options_.publication; }
 
+  /// For a start: all of them must be readable.
   Result<std::vector<CapturedTable>> find_tables(Catalog& catalog) const {
-    std::vector<CapturedTable> tables;
-    for (const auto& name : runtime::parse_list(options_.changes)) {
-      FLEXI_TRY(auto table, catalog.table(name, !peek_));
-      if (std::ranges::count(tables, table.oid, &CapturedTable::oid) == 0) tables.push_back(std::move(table));
-    }
-    for (const auto& table : tables) {
-      FLEXI_TRY(table.is_partitioned ? core::ok() : check_children(catalog, table, tables));
-    }
-    return tables;
+    FLEXI_TRY(auto choice, TableChoice::of(catalog, {.selection = selection_, .publication = options_.publication, .needs_identity = !peek_}));
+    if (!choice.refusals.empty()) return core::invalid_argument(choice.problem());
+    return std::move(choice.tables);
   }
 
-  /// A query of the table shows their rows, so they would be missed unnoticed.
-  static Result<void> check_children(Catalog& catalog, const CapturedTable& parent, const std::vector<CapturedTable>& tables) {
-    FLEXI_TRY(const auto children,
-              catalog.ask("SELECT inhrelid::bigint, inhrelid::regclass::text FROM pg_inherits WHERE inhparent = $1::oid", {pg::number(parent.oid)}));
-    for (int row = 0; row < children.size(); ++row)
-      if (std::ranges::count(tables, children.integer(row, 0), &CapturedTable::oid) == 0)
-        return core::invalid_argument(std::string(children.text(row, 1)) + " inherits from " + parent.quoted() +
-                                      ", and has changes of its own: add it to changes");
-    return core::ok();
+  Capture new_capture(core::Intake& intake, Catalog& catalog) {
+    return {.intake = intake,
+            .catalog = catalog,
+            .selection = selection_,
+            .progress = progress_,
+            .database = database_,
+            .publication = options_.publication,
+            .takes_snapshots = options_.snapshot,
+            .owns_publication = options_.publication.empty(),
+            .events = options_.events};
   }
 
   Result<std::unique_ptr<pg::BlockingConnection>> connect_replication(const Interrupted& interrupted) const {
@@ -164,9 +132,9 @@ class ChangeSource final : public core::Source {
     return sql.empty() ? sql : "the publication omits generated columns of a replica identity, so the application's UPDATEs and DELETEs fail. To fix it: " + sql;
   }
 
-  Result<void> peek(core::Intake& intake) const {
+  Result<void> peek(core::Intake& intake) {
     FLEXI_TRY(auto catalog, Catalog::open(address_, [&intake] { return intake.stopping(); }));
-    Capture capture{intake, catalog, database_, options_.publication};
+    auto capture = new_capture(intake, catalog);
     FLEXI_TRY(capture.tables, find_tables(catalog));
     FLEXI_TRY(restrict_tables(capture));
     intake.report_connected();
@@ -181,32 +149,32 @@ class ChangeSource final : public core::Source {
   }
 
   static Result<void> restrict_tables(Capture& capture) {
+    FLEXI_TRY(const auto states, TableState::read(capture.catalog, capture.tables, capture.publication));
     for (auto& table : capture.tables) {
+      table.version = states.at(table.oid).version();
       FLEXI_TRY(capture.catalog.restrict(table, capture.publication));
     }
     return core::ok();
   }
 
-  Result<void> capture(core::Intake& intake) const {
+  Result<void> capture(core::Intake& intake) {
     const Interrupted interrupted = [&intake] { return intake.stopping(); };
     FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
     FLEXI_TRY(catalog.check_wal_level());
-    Capture capture{.intake = intake, .catalog = catalog, .database = database_, .publication = {}, .takes_snapshots = options_.snapshot};
+    auto capture = new_capture(intake, catalog);
     auto& position = capture.position = ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
     if (!options_.slot.empty() && options_.slot != position.slot) return changes_missed("its position belongs to the slot " + position.slot);
     capture.publication = publication_of(position.slot);
-    const bool owns_publication = options_.publication.empty();
-    FLEXI_TRY(owns_publication ? repair_publication(catalog, capture.publication) : core::ok());
+    FLEXI_TRY(capture.owns_publication ? repair_publication(catalog, capture.publication) : core::ok());
     FLEXI_TRY(const bool has_slot, check_slot(capture));
     FLEXI_TRY(check_not_restored(capture));
-    for (const auto& name : runtime::parse_list(options_.changes)) {
-      FLEXI_TRY(check_not_renamed(capture, name));
-    }
-    FLEXI_TRY(capture.tables, find_tables(catalog));
+    FLEXI_TRY(choose_tables(capture));
     FLEXI_TRY(auto replication, connect_replication(interrupted));
+    FLEXI_TRY(const auto system, replication->run("IDENTIFY_SYSTEM", std::chrono::seconds(30)));
+    capture.origin = database_ + " on system " + std::string(system.text(0, 0));
     FLEXI_TRY(catalog.check_free_slots(has_slot ? 0 : 1));
     FLEXI_TRY(publish(capture));
-    const auto guard = owns_publication ? guard_publication(address_, capture.publication) : std::jthread();
+    const auto guard = capture.owns_publication ? guard_publication(address_, capture.publication) : std::jthread();
     FLEXI_TRY(restrict_tables(capture));
     if (!capture.has_all_snapshots()) {
       FLEXI_TRY(take_snapshot(capture, *replication, has_slot));
@@ -306,15 +274,20 @@ class ChangeSource final : public core::Source {
   const ChangeOptions options_;
   const std::string database_, default_slot_;
   const bool peek_;
+  const tables::Selection selection_{options_.changes, options_.exclude};
+  std::map<std::uint32_t, core::TableProgress> progress_;
 };
 
 }  // namespace
 
 void ChangeOptions::describe(runtime::OptionVisitor& v) {
-  v.field("changes", changes, "Tables, separated by commas, whose inserts, updates, deletes and truncates are read; the address then ends with the database");
+  v.field("changes", changes,
+          "Tables or patterns with *, separated by commas, whose inserts, updates, deletes and truncates are read; the address then ends with the database");
+  v.field("exclude", exclude, "With changes: tables or patterns to leave out");
   v.field("snapshot", snapshot, "With changes: begin with the rows that the tables have");
   v.field("slot", slot, "With changes: the replication slot; by default one that is named after the action");
   v.field("publication", publication, "With changes: an existing publication, which is never altered; by default one is created under the slot's name");
+  events.describe(v);
 }
 
 Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from, const ChangeOptions& options, const TableAddress::Tls& tls) {

@@ -3,12 +3,14 @@
 
 #include "connectors/postgres/table.hpp"
 #include "core/source.hpp"
+#include "drivers/changes/event_format.hpp"
 
 namespace flexi::connectors::postgres {
 
 struct ChangeOptions {
-  std::string changes{}, slot{}, publication{};
+  std::string changes{}, exclude{}, slot{}, publication{};
   bool snapshot = true;
+  drivers::changes::WrittenFormat events{};
 
   void describe(runtime::OptionVisitor& v);
 };

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <memory>
+
 #include "connectors/postgres/changes/catalog.hpp"
 #include "connectors/postgres/changes/position.hpp"
 #include "core/source.hpp"
+#include "drivers/changes/event_format.hpp"
 
 namespace flexi::connectors::postgres {
+
+class DebeziumTable;
 
 /// How the rows of one table are written.
 struct RowLayout {
@@ -17,12 +22,13 @@ struct RowLayout {
   };
 
   std::vector<Field> fields;
-  bool has_key = false;
+  bool has_key = false, has_json = false;
   std::string source;  ///< the start of the member "source"
+  std::shared_ptr<const DebeziumTable> debezium;  ///< with events=debezium; immutable, so copies share it
 
   /// @param key if a column of it is missing, the rows have none
   static core::Result<RowLayout> of(Catalog& catalog, const std::string& database, const CapturedTable& table, const std::vector<RelationColumn>& columns,
-                                    const std::vector<std::string>& key);
+                                    const std::vector<std::string>& key, const drivers::changes::WrittenFormat& format = {});
 };
 
 struct RowEvent {
@@ -42,17 +48,25 @@ class EventWriter {
   EventWriter(core::Intake& intake, ChangePosition& position)
       : intake_(intake), position_(position), partition_(position.slot + " " + std::to_string(position.first_lsn)) {}
 
+  /// A delete and its tombstone join the same batch, so they are committed together.
   /// @return as Intake::add()
   bool add(const RowLayout& layout, const RowEvent& event);
 
  private:
+  bool add_debezium(const DebeziumTable& table, const RowEvent& event);
+  bool add_record(const core::Record& record, std::string_view topic = {});
+  void check_json_spacing(const RowLayout& layout, const Tuple& row);
+  void append_source(const RowLayout& layout, const RowEvent& event);
   void append_row(std::string& out, const RowLayout& layout, const Tuple* row, auto is_wanted);
   void append_names(std::string_view member, const RowLayout& layout, const Tuple& row, auto is_wanted);
 
   core::Intake& intake_;
   ChangePosition& position_;
   const std::string partition_;
+  bool has_warned_of_spacing_ = false;
   std::string value_, key_, dedup_key_;
+  RowEvent stamped_;
+  std::string stamp_;  ///< the members of "source" that the snapshot or transaction of `stamped_` determines
 };
 
 }  // namespace flexi::connectors::postgres

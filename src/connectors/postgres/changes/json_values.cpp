@@ -17,6 +17,15 @@ void append_timestamp(std::string& out, std::string_view text) {
   out.append("\"").append(text.substr(0, 10)).append("T").append(text.substr(11, text.size() - (is_utc ? 14 : 11))).append(is_utc ? "Z\"" : "\"");
 }
 
+/// Most text is plain ASCII.
+void append_text(std::string& out, std::string_view text) {
+  unsigned char needs_check = 0;
+  for (const unsigned char c : text) needs_check |= (c < ' ') | (c > '~') | (c == '"') | (c == '\\');  // branch-free, so that it is vectorised
+  if (needs_check) return runtime::append_json_string(out, text);
+  out.push_back('"');
+  out.append(text).push_back('"');
+}
+
 void append_scalar(std::string& out, std::string_view text, ValueType::Kind kind) {
   using Kind = ValueType::Kind;
   if (kind == Kind::boolean) out += text == "t" ? "true" : "false";
@@ -24,7 +33,7 @@ void append_scalar(std::string& out, std::string_view text, ValueType::Kind kind
   // JSON has no negative zero among its integers.
   else if (kind == Kind::number && runtime::is_json_number(text)) out += text == "-0" ? "-0.0" : text;
   else if (kind == Kind::json && runtime::is_json(text)) out += text;
-  else runtime::append_json_string(out, text);
+  else append_text(out, text);
 }
 
 /// @param at the opening quote @return the position after the closing one
@@ -80,6 +89,20 @@ void append_json_value(std::string& out, std::string_view text, ValueType type) 
   if (!type.is_array) append_scalar(out, text, type.kind);
   else if (text.starts_with('{') && type.kind != ValueType::Kind::json) append_array(out, text, type.kind);
   else runtime::append_json_string(out, text);
+}
+
+std::vector<std::string> array_elements(std::string_view text) {
+  std::vector<std::string> elements;
+  for (auto at = text.find_first_not_of("{},", text.find('{')); at < text.size(); at = text.find_first_not_of("{},", at)) {
+    if (text[at] == '"') {
+      at = read_quoted_element(text, at, elements.emplace_back());
+      continue;
+    }
+    const auto word = text.substr(at, text.find_first_of(",}", at) - at);
+    if (word != "NULL") elements.emplace_back(word);
+    at += word.size();
+  }
+  return elements;
 }
 
 void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer) {

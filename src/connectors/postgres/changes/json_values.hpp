@@ -19,6 +19,9 @@ struct ValueType {
 /// What JSON cannot express without loss, such as NaN or an array with bounds, stays a string.
 void append_json_value(std::string& out, std::string_view text, ValueType type);
 
+/// The elements of an array in any number of dimensions, except NULLs.
+std::vector<std::string> array_elements(std::string_view text);
+
 /// Splits a line of COPY's text format. The cells view the line or `buffer`.
 void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer);
 

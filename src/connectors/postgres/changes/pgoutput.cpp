@@ -78,7 +78,7 @@ void read_relation_message(StreamReader& in, StreamMessage& message) {
     column.is_identity = (in.number<std::uint8_t>() & 1) != 0;
     column.name = in.name();
     column.type = in.number<std::uint32_t>();
-    in.bytes(4);  // the type's modifier
+    column.modifier = in.number<std::int32_t>();
   }
 }
 

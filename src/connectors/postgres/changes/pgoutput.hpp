@@ -32,6 +32,7 @@ struct RelationColumn {
   std::string name;
   std::uint32_t type = 0;
   bool is_identity = false;  ///< part of the replica identity
+  std::int32_t modifier = -1;
 
   friend bool operator==(const RelationColumn&, const RelationColumn&) = default;
 };

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/changes/position.hpp"
 
+#include <array>
 #include <charconv>
 
+#include "connectors/postgres/table.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
 
@@ -10,17 +12,36 @@ namespace flexi::connectors::postgres {
 
 namespace {
 
+constexpr std::array kVersionMembers{&TableVersion::last_column, &TableVersion::dropped_columns, &TableVersion::last_oid, &TableVersion::file,
+                                     &TableVersion::attributes,  &TableVersion::columns,         &TableVersion::rows,     &TableVersion::objects};
+
+void read_numbers(std::string_view text, std::integral auto& number) { std::from_chars(text.data(), text.data() + text.size(), number); }
+
+void read_numbers(std::string_view text, TableVersion& version) {
+  for (const auto member : kVersionMembers) {
+    read_numbers(text, version.*member);
+    text.remove_prefix(text.find(',') + 1);
+  }
+}
+
+std::string numbers_text(std::uint64_t number) { return std::to_string(number); }
+
+std::string numbers_text(const TableVersion& version) {
+  std::string text;
+  for (const auto member : kVersionMembers) text.append(text.empty() ? "" : ",").append(std::to_string(version.*member));
+  return text;
+}
+
 /// Each entry is "NUMBER NAME".
 core::Result<void> read_table_numbers(const runtime::JsonObject& json, std::string_view member, auto& numbers) {
   FLEXI_TRY(const auto entries, json.strings(member));
-  for (const auto& entry : entries.value_or(std::vector<std::string>()))
-    std::from_chars(entry.data(), entry.data() + entry.size(), numbers[entry.substr(entry.find(' ') + 1)]);
+  for (const auto& entry : entries.value_or(std::vector<std::string>())) read_numbers(entry, numbers[entry.substr(entry.find(' ') + 1)]);
   return core::ok();
 }
 
 void write_table_numbers(runtime::JsonWriter& json, std::string_view member, const auto& numbers) {
   json.key(member).begin_array();
-  for (const auto& [name, number] : numbers) json.value(std::to_string(number) + " " + name);
+  for (const auto& [name, number] : numbers) json.value(numbers_text(number) + " " + name);
   json.end_array();
 }
 
@@ -44,6 +65,8 @@ core::Result<ChangePosition> read_change_position(std::string_view checkpoint) {
   FLEXI_TRY(read_table_numbers(json, "keys", position.keys));
   FLEXI_TRY(const auto publication, json.string("publication"));
   position.publication = publication.value_or("");
+  FLEXI_TRY(read_table_numbers(json, "versions", position.versions));
+  position.has_control_events = json.has("has_control_events");
   position.has_diverged = json.has("has_diverged");
   FLEXI_TRY(const auto partial, json.string("partial_snapshot"));
   FLEXI_TRY(const auto key, json.strings("last_key"));
@@ -67,12 +90,27 @@ std::string ChangePosition::str() const {
   if (!keys.empty()) write_table_numbers(json, "keys", keys);
   if (!publication.empty()) json.field("publication", publication).field("last_commit", last_commit).field("last_commit_micros", last_commit_micros);
   if (has_diverged) json.field("has_diverged", true);
+  if (!versions.empty()) write_table_numbers(json, "versions", versions);
+  if (has_control_events) json.field("has_control_events", true);
   if (!partial_snapshot.empty()) {
     json.field("partial_snapshot", partial_snapshot).key("last_key").begin_array();
     for (const auto& value : last_key) json.value(value);
     json.end_array();
   }
   return json.end_object().take();
+}
+
+core::Result<std::string> reset_table(const std::string& checkpoint, const std::string& table) {
+  auto position = ChangePosition::parse(checkpoint).value_or(ChangePosition());
+  TableAddress address;
+  address.set_table(table);
+  for (const auto& name : {address.table, "\"public\"." + pg::quoted_name(table)}) {
+    const auto found = position.tables.find(name);
+    if (found == position.tables.end()) continue;
+    if (std::exchange(found->second, 0) == 0) position.last_key.clear();
+    return position.str();
+  }
+  return core::not_found("the source has not read a table " + table + " (names are case-sensitive; write schema.table for another schema)");
 }
 
 std::uint64_t key_digest(const std::vector<std::string>& columns) {

@@ -9,8 +9,17 @@
 #include <optional>
 
 #include "connectors/postgres/changes/pgoutput.hpp"
+#include "core/result.hpp"
 
 namespace flexi::connectors::postgres {
+
+/// A table as destinations know it; table_state.cpp computes it. Format: the members in this order, separated by commas.
+struct TableVersion {
+  std::uint64_t last_column = 0, dropped_columns = 0;
+  std::uint64_t last_oid = 0;  ///< of its partitions and enum labels
+  std::uint64_t file = 0, attributes = 0, columns = 0, rows = 0, objects = 0;  ///< digests
+  friend bool operator==(const TableVersion&, const TableVersion&) = default;
+};
 
 struct ChangePosition {
   std::string slot{};       ///< empty: it has not begun
@@ -33,10 +42,16 @@ struct ChangePosition {
   Lsn last_commit = 0;  ///< the publication has no transaction between this one and `lsn`
   std::uint64_t last_commit_micros = 0;  ///< its Unix time; 0: `last_commit` is only where reading began
   bool has_diverged = false;  ///< the server was restored, so only a reset helps
+  std::map<std::string, TableVersion> versions{};
+  bool has_control_events = false;  ///< the last run sent them
 
   static std::optional<ChangePosition> parse(std::string_view checkpoint);
   std::string str() const;
+  bool is_copying(std::uint32_t table) const { return partial_snapshot.starts_with(std::to_string(table) + " "); }
 };
+
+/// Connector::reset_table
+core::Result<std::string> reset_table(const std::string& checkpoint, const std::string& table);
 
 /// Of the names of a key's columns, in any order.
 std::uint64_t key_digest(const std::vector<std::string>& columns);

@@ -2,6 +2,7 @@
 #include "connectors/postgres/changes/slots.hpp"
 
 #include "connectors/postgres/changes/catalog.hpp"
+#include "connectors/postgres/driver_options.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -11,9 +12,9 @@ namespace {
 
 Result<Catalog> open_for_slots(drivers::Endpoint endpoint) {
   if (!endpoint.scheme.starts_with("postgres")) return endpoint.wrong("write postgres://user:password@host/database");
-  std::erase_if(endpoint.options, [](auto& option) { return !option.first.starts_with("ssl") && option.first != "channel_binding"; });
+  std::erase_if(endpoint.options, [](auto& option) { return !is_connection_option(option.first); });
   TableAddress::Tls tls;
-  FLEXI_TRY(endpoint.read_options([&tls](runtime::OptionVisitor& v) { tls.describe(v); }));
+  FLEXI_TRY(read_own_options(endpoint, [&tls](runtime::OptionVisitor& v) { tls.describe(v); }));
   FLEXI_TRY(const auto address, TableAddress::of_database(endpoint, tls));
   return Catalog::open(address, {});
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/changes/capture.hpp"
+#include "connectors/postgres/changes/migration_watch.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -25,32 +26,50 @@ class TableSnapshot {
         event_{.lsn = lsn, .time = std::chrono::system_clock::now()}, key_list_(joined(table.key, pg::quoted_name)) {}
 
   Result<void> read() {
-    FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key));
+    FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key, capture_.events));
     const auto without_fingerprint = std::to_string(table_.oid) + " " + key_list_;  // as 0.2.0 stored it
-    const auto previous = std::exchange(position_.partial_snapshot, without_fingerprint + " " + table_.fingerprint);
+    const auto previous = std::exchange(position_.partial_snapshot, without_fingerprint + " " + fingerprint());
     if (previous != position_.partial_snapshot && previous != without_fingerprint) position_.last_key.clear();
+    tables::ControlEvent control;
+    if (capture_.intake.needs_control_events()) {
+      FLEXI_TRY(control.definition, read_published_definition(capture_, table_));
+      // Rows from two snapshots may violate a unique index that each of them satisfies.
+      if (std::ranges::count_if(control.definition.objects, [](auto& each) { return each.kind == "primary_key" || each.kind.starts_with("unique"); }) > 1)
+        position_.last_key.clear();
+    }
     capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of " : "resuming the snapshot of ") + table_.quoted());
-    if (position_.last_key.empty()) start();
+    if (position_.last_key.empty()) start(control);
     event_.after = &row_;
     auto copied = capture_.catalog.connection().copy_out(
         query(), [this](std::string_view line) { add_row(line); }, kSnapshotSilence);
     if (capture_.intake.stopping()) return core::ok();
     if (!copied) return with_server_words(std::move(copied).error());
     position_.tables[table_.quoted()] = table_.oid;
+    position_.versions[table_.quoted()] = table_.version;
     position_.partial_snapshot.clear(), position_.last_key.clear();
+    capture_.report_tables();
     capture_.intake.push(position_.str());
     return core::ok();
   }
 
  private:
-  void start() {
+  std::string fingerprint() const {
+    const auto& version = table_.version;
+    return table_.fingerprint + (capture_.intake.needs_control_events() ? std::to_string(version.attributes + version.rows + version.objects) : "");
+  }
+
+  void start(const tables::ControlEvent& control) {
+    copied_rows_ = 0;
     const auto name = table_.quoted();
     if (event_.lsn > position_.lsn) position_.snapshot_lsns[name] = event_.lsn;
     position_.keys[name] = key_digest(table_.key);
-    if (const bool is_first = position_.tables.insert_or_assign(name, 0).second; is_first) return;
+    const bool is_first = position_.tables.insert_or_assign(name, 0).second;
+    if (capture_.intake.needs_control_events()) capture_.add_control_event(control);
+    if (is_first) return;
     // Destinations still have earlier rows under this name.
-    capture_.intake.report_notice("warning: the snapshot of " + name +
-                                  " replaces an earlier one; mirrors first empty that table, including rows from other sources");
+    if (!capture_.intake.needs_control_events())
+      capture_.intake.report_notice("warning: the snapshot of " + name +
+                                    " replaces an earlier one; mirrors first empty that table, including rows from other sources");
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
     capture_.intake.push(position_.str());
   }
@@ -65,7 +84,9 @@ class TableSnapshot {
   void add_row(std::string_view line) {
     if (capture_.intake.stopping()) return;
     split_copy_line(line, row_, buffer_);
+    ++copied_rows_;
     if (writer_.add(layout_, event_)) return;
+    capture_.report_tables();
     position_.last_key.clear();
     for (const auto& name : layout_.has_key ? table_.key : std::vector<std::string>())
       position_.last_key
@@ -82,6 +103,7 @@ class TableSnapshot {
   RowLayout layout_;
   Tuple row_;
   std::string buffer_;
+  std::uint64_t& copied_rows_ = capture_.progress[table_.oid].copied_rows;
 };
 
 /// @return false: the table has been altered, and the snapshot may not show its rows
@@ -92,7 +114,9 @@ Result<bool> lock_unaltered(Capture& capture, Catalog& current, const CapturedTa
   FLEXI_TRY(const bool has_same_name, current.have_same_names({&table, 1}));
   if (fingerprint != table.fingerprint || !has_same_name) return false;
   if (!locked) return with_server_words(std::move(locked).error());
-  return true;
+  if (!capture.intake.needs_control_events()) return true;
+  FLEXI_TRY(const auto states, TableState::read(current, {&table, 1}, capture.publication));
+  return states.at(table.oid).version() == table.version;
 }
 
 }  // namespace

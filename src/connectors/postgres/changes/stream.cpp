@@ -15,10 +15,12 @@ namespace {
 class ChangeStream {
  public:
   ChangeStream(Capture& capture, pg::BlockingConnection& connection)
-      : capture_(capture), intake_(capture.intake), position_(capture.position), connection_(connection), reader_(capture, [this] { return push(); }) {}
+      : capture_(capture), intake_(capture.intake), position_(capture.position), connection_(connection), migrations_(capture),
+        reader_(capture, migrations_, [this] { return push(); }) {}
 
   Result<void> run() {
     FLEXI_TRY(start());
+    FLEXI_TRY(check());
     while (!intake_.stopping() && !must_restart()) {
       FLEXI_TRY(step());
     }
@@ -69,7 +71,9 @@ class ChangeStream {
     if (intake_.stopping() || must_restart()) return core::ok();
     const auto now = Clock::now();
     if (!is_idle) heard_at_ = now;
-    const bool is_caught_up = history_.has_passed() && !reader_.in_transaction() && position_.lsn >= end_at_start_ && (is_idle || intake_.is_draining());
+    const bool is_between_transactions = history_.has_passed() && !reader_.in_transaction();
+    FLEXI_TRY(is_between_transactions ? migrations_.advance() : core::ok());
+    const bool is_caught_up = is_between_transactions && migrations_.has_settled() && position_.lsn >= end_at_start_ && (is_idle || intake_.is_draining());
     if ((has_unpushed() && (is_idle || now > pushed_at_ + kLongestLinger)) || (is_caught_up && intake_.is_draining())) {
       FLEXI_TRY(push());
     }
@@ -113,6 +117,7 @@ class ChangeStream {
 
   Result<void> confirm(bool wants_reply) {
     confirmed_at_ = Clock::now();
+    capture_.report_tables();
     const auto committed = ChangePosition::parse(intake_.checkpoint());
     return connection_.write_stream(status_update(committed && history_.has_passed() ? committed->lsn : 0, wants_reply), kCommandTimeout);
   }
@@ -136,13 +141,16 @@ class ChangeStream {
     FLEXI_TRY(const auto problems, capture_.catalog.unpublishable(oids));
     has_same_tables_ =
         have_same_names && problems.empty() && published && std::ranges::all_of(oids, [&published](auto oid) { return published->contains(oid); });
-    return core::ok();
+    FLEXI_TRY(const auto others, TableChoice::of(capture_.catalog, capture_.table_query(), capture_.tables));
+    has_same_tables_ &= others.tables.empty() && others.problem() == capture_.left_out.problem();
+    return has_same_tables_ ? migrations_.check() : core::ok();
   }
 
   Capture& capture_;
   core::Intake& intake_;
   ChangePosition& position_;
   pg::BlockingConnection& connection_;
+  MigrationWatch migrations_;
   TransactionReader reader_;
   HistoryCheck history_;
   StreamMessage message_;

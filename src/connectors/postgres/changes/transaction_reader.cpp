@@ -23,6 +23,18 @@ bool has_other_key(const RowLayout& layout, const Tuple& before, const Tuple& af
   return false;
 }
 
+bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels) {
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const auto known = labels.find(layout.fields[i].column.type);
+    if (known == labels.end() || row[i].kind != TupleCell::Kind::text) continue;
+    const auto is_known = [&known](std::string_view label) { return known->second.contains(label); };
+    // An array of arrays is a string, like a label.
+    if (layout.fields[i].type.is_array ? !std::ranges::all_of(array_elements(row[i].text), is_known) : !is_known(row[i].text) && !row[i].text.starts_with('{'))
+      return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Result<void> TransactionReader::read(StreamMessage& message) {
@@ -57,7 +69,12 @@ Result<void> TransactionReader::read(StreamMessage& message) {
 
 void TransactionReader::describe(const StreamMessage& message) {
   const auto table = std::ranges::find(capture_.tables, message.relation, &CapturedTable::oid);
-  if (table == capture_.tables.end()) return;
+  // Before a partition's first change, the server describes its root and then the partition.
+  auto* previous = std::exchange(described_, nullptr);
+  if (table == capture_.tables.end()) {
+    if (previous && previous->table->is_partitioned) previous->partition = message.relation;
+    return;
+  }
   const auto& snapshots = capture_.position.snapshot_lsns;
   const auto snapshot = snapshots.find(table->quoted());
   Relation relation{.table = &*table,
@@ -65,14 +82,24 @@ void TransactionReader::describe(const StreamMessage& message) {
                     .has_full_identity = message.has_full_identity,
                     .has_other_name = message.schema != table->schema || message.table != table->name,
                     .snapshot_lsn = snapshot == snapshots.end() ? 0 : snapshot->second};
-  relations_.insert_or_assign(message.relation, std::move(relation));
+  described_ = &relations_.insert_or_assign(message.relation, std::move(relation)).first->second;
 }
 
-Result<const TransactionReader::Relation*> TransactionReader::find_relation(std::uint32_t oid) {
+Result<TransactionReader::Relation*> TransactionReader::find_relation(std::uint32_t oid) {
   const auto found = relations_.find(oid);
-  if (must_restart_ || found == relations_.end() || transaction_.lsn < std::max(capture_.position.lsn, found->second.snapshot_lsn)) return nullptr;
-  FLEXI_TRY(found->second.is_resolved ? core::ok() : resolve(found->second));
-  return must_restart_ ? nullptr : &found->second;
+  described_ = nullptr;
+  if (must_restart() || found == relations_.end()) return nullptr;
+  auto& relation = found->second;
+  const auto& position = capture_.position;
+  const bool was_read = transaction_.lsn == position.commit_lsn && transaction_.ordinal + 2 < position.ordinal;
+  if (was_read || transaction_.lsn < std::max(position.lsn, relation.snapshot_lsn)) {
+    relation.partition = 0;
+    return nullptr;
+  }
+  FLEXI_TRY(relation.is_resolved ? core::ok() : resolve(relation));
+  if (must_restart()) return nullptr;
+  ++capture_.progress[oid].changes;
+  return &relation;
 }
 
 Result<void> TransactionReader::resolve(Relation& relation) {
@@ -83,7 +110,8 @@ Result<void> TransactionReader::resolve(Relation& relation) {
   };
   auto columns = relation.columns;
   const bool may_have_generated = capture_.catalog.major_version() >= 18 && !has_known_columns(columns);
-  if (relation.has_other_name || relation.has_full_identity || may_have_generated) {
+  const bool feeds_mirror = capture_.intake.needs_control_events();
+  if (feeds_mirror || relation.has_other_name || relation.has_full_identity || may_have_generated) {
     FLEXI_TRY(wait_until_visible(std::chrono::steady_clock::now() + kCatalogVisibilityWait));
   }
   if (relation.has_other_name) {
@@ -97,11 +125,23 @@ Result<void> TransactionReader::resolve(Relation& relation) {
       if (generated.contains(columns.begin()[i].name)) columns.erase(columns.begin() + relation.generated.emplace_back(i));
   }
   FLEXI_TRY(const auto key, resolve_key(relation));
-  FLEXI_TRY(relation.layout, RowLayout::of(capture_.catalog, capture_.database, table, columns, key));
-  if (!has_known_columns(columns))
+  FLEXI_TRY(relation.layout, RowLayout::of(capture_.catalog, capture_.database, table, columns, key, capture_.events));
+  if (!feeds_mirror && !has_known_columns(columns))
     capture_.intake.report_notice("warning: the columns of " + table.quoted() + " have changed; ALTER TABLE sends no events for the rows that it has");
   table.columns = std::move(columns);
   relation.is_resolved = true;
+  if (!feeds_mirror || must_restart()) return core::ok();
+  FLEXI_TRY(relation.labels, migrations_.prepare(table, relation.partition));
+  return core::ok();
+}
+
+Result<void> TransactionReader::check_labels(Relation& relation, const StreamMessage& message) {
+  const auto are_known = [&] {
+    return has_known_labels(relation.layout, message.before, relation.labels) && has_known_labels(relation.layout, message.after, relation.labels);
+  };
+  if (relation.labels.empty() || are_known()) return core::ok();
+  FLEXI_TRY(relation.labels, migrations_.prepare(*relation.table, 0));
+  if (!are_known()) migrations_.report_silent_change(*relation.table, "an enum was altered before its changes were read");
   return core::ok();
 }
 
@@ -115,6 +155,10 @@ Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& 
     FLEXI_TRY(key, capture_.catalog.key_of(relation.table->oid));
   }
   const auto digest = key_digest(key);
+  if (capture_.intake.needs_control_events()) {
+    if (std::exchange(capture_.position.keys[name], digest) != digest) migrations_.report_silent_change(*relation.table, "its key has changed");
+    return key;
+  }
   if (std::exchange(capture_.position.keys[name], digest) == digest || !relation.has_full_identity) return key;
   if (capture_.takes_snapshots) {
     capture_.intake.report_lost(0, "the key of " + name + " has changed; a new snapshot replaces its unread changes");
@@ -127,7 +171,7 @@ Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& 
 }
 
 Result<void> TransactionReader::read_row(StreamMessage& message) {
-  FLEXI_TRY(const auto* relation, find_relation(message.relation));
+  FLEXI_TRY(auto* relation, find_relation(message.relation));
   if (!relation) return add(nullptr, {});
   const auto& layout = relation->layout;
   auto &before = message.before, &after = message.after;
@@ -138,8 +182,11 @@ Result<void> TransactionReader::read_row(StreamMessage& message) {
   }
   for (std::size_t i = 0; !before.empty() && i < after.size(); ++i)
     if (is_unchanged(after[i]) && before[i].kind == TupleCell::Kind::text) after[i] = before[i];
+  FLEXI_TRY(check_labels(*relation, message));
   if (!after.empty() && has_other_key(layout, before, after)) return read_key_change(*relation, message);
   const char op = message.kind == StreamMessage::Kind::insert ? 'c' : message.kind == StreamMessage::Kind::update ? 'u' : 'd';
+  // A row filter turns an update into an insert, which may lack its large values.
+  FLEXI_TRY(const auto fetched, op == 'c' ? fetch_unchanged(*relation, after) : pg::Rows());
   return add(&layout, {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
 }
 
@@ -171,7 +218,10 @@ Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tu
   auto& connection = capture_.catalog.connection();
   auto rows = connection.run("SELECT " + columns + " FROM " + relation.table->only() + " WHERE " + condition + " LIMIT 1", kFetchTimeout);
   if (!rows && connection.state() == "42703") {
-    capture_.intake.report_lost(1, "a row of " + relation.table->quoted() + " got a new key, and its large values could not be read after a change of columns");
+    if (capture_.intake.needs_control_events()) migrations_.report_silent_change(*relation.table, "a row got a new key before a change of columns");
+    else
+      capture_.intake.report_lost(1,
+                                  "a row of " + relation.table->quoted() + " got a new key, and its large values could not be read after a change of columns");
     return pg::Rows();
   }
   if (!rows) return with_server_words(std::move(rows).error());
@@ -188,7 +238,8 @@ Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tu
 Result<void> TransactionReader::add(const RowLayout* layout, RowEvent event) {
   auto& position = capture_.position;
   if (event.ordinal == 0) event.ordinal = transaction_.ordinal += 2;
-  if (!layout || capture_.intake.stopping() || (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal)) return core::ok();
+  if (!layout || must_restart() || capture_.intake.stopping() || (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal))
+    return core::ok();
   event.lsn = transaction_.lsn, event.transaction = transaction_.transaction, event.time = transaction_.time;
   position.commit_lsn = event.lsn, position.ordinal = event.ordinal;
   return writer_.add(*layout, event) ? core::ok() : push_();

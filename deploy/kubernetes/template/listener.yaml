@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: Apache-2.0
+# The listener delivers what the flows' RabbitMQ queues still hold. It does not connect to the journal, but journal.url decides which options are valid.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: listener-service}
+spec:
+  template:
+    spec:
+      containers:
+        - name: listener-service
+          env:
+            - {name: FLEXI_CONFIG, value: /etc/flexiconnect/flows.toml}
+            - {name: FLEXI_JOURNAL_URL_FILE, value: /run/secrets/journal/journal_url}
+          volumeMounts:
+            - {name: flows, mountPath: /etc/flexiconnect, readOnly: true}
+            - {name: journal, mountPath: /run/secrets/journal, readOnly: true}
+      volumes:
+        - name: flows
+          configMap: {name: flexiconnect-flows}
+        - name: journal
+          secret: {secretName: flexiconnect-journal, defaultMode: 0440}

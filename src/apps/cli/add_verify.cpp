@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <iostream>
+
+#include "apps/cli/copy_report.hpp"
+#include "apps/cli/exchange.hpp"
+#include "apps/cli/mirror_commands.hpp"
+#include "apps/cli/progress.hpp"
+#include "runtime/text/json.hpp"
+#include "tables/verify/verify.hpp"
+
+namespace flexi::apps::cli {
+
+using tables::TableVerdict;
+using tables::Verdict;
+
+namespace {
+
+struct VerifyFlags {
+  MirrorArguments arguments{};
+  std::int64_t wait_seconds = std::chrono::duration_cast<std::chrono::seconds>(tables::VerifyOptions().wait).count();
+  std::size_t max_rows = tables::VerifyOptions().max_examples;
+  std::string data_dir{};
+  bool json = false;
+};
+
+struct VerifyResult {
+  const char* name;
+  int exit_code;
+};
+
+VerifyResult verify_result(Verdict::Outcome outcome) {
+  constexpr int kExitLagging = 4;
+  switch (outcome) {
+    case Verdict::Outcome::equal: return {.name = "equal", .exit_code = exit_ok};
+    case Verdict::Outcome::different: return {.name = "different", .exit_code = exit_refused};
+    case Verdict::Outcome::lagging: return {.name = "lagging", .exit_code = kExitLagging};
+    default: return {.name = "failed", .exit_code = exit_unreachable};
+  }
+}
+
+const char* difference_name(tables::RowDifference::Kind kind) {
+  using Kind = tables::RowDifference::Kind;
+  return kind == Kind::missing ? "missing" : kind == Kind::extra ? "extra" : "different";
+}
+
+void print_verdict_json(const Verdict& verdict, const std::string& command) {
+  runtime::JsonWriter json;
+  const auto add_names = [&json](const char* key, const std::vector<std::string>& names) {
+    json.key(key).begin_array();
+    for (const auto& name : names) json.value(name);
+    json.end_array();
+  };
+  json.begin_object().field("result", verify_result(verdict.outcome).name).key("tables").begin_array();
+  for (const auto& table : verdict.tables) {
+    const auto* state = !table.error.empty() ? "failed" : table.is_missing ? "missing" : table.differs() ? "different" : "equal";
+    json.begin_object().field("name", table.name).field("state", state).field("rows", table.rows).field("lagged", table.lagged);
+    json.field("missing", table.missing).field("extra", table.extra).field("different", table.different);
+    if (!table.error.empty()) json.field("error", table.error);
+    add_names("missing_columns", table.missing_columns);
+    add_names("extra_columns", table.extra_columns);
+    json.key("differences").begin_array();
+    for (const auto& row : table.examples) {
+      json.begin_object().field("kind", difference_name(row.kind)).key("key").raw(row.key).field("count", row.count);
+      add_names("columns", row.columns);
+      json.end_object();
+    }
+    json.end_array().end_object();
+  }
+  json.end_array();
+  add_names("extra_tables", verdict.extra_tables);
+  if (!command.empty()) json.field("command", command);
+  std::cout << json.end_object().take() << "\n";
+}
+
+void print_names(const char* before, const std::vector<std::string>& names, const char* after = "\n") {
+  for (const auto& name : names) std::cout << (&name == &names.front() ? before : ", ") << printable(name) << (&name == &names.back() ? after : "");
+}
+
+void print_table_verdict(const TableVerdict& table) {
+  auto unlisted = table.missing + table.extra + table.different;
+  std::cout << printable(table.name) << ": ";
+  if (!table.error.empty()) std::cout << "not compared: " << printable(table.error);
+  else if (table.is_missing) std::cout << "the table is missing";
+  else std::cout << counted(table.rows, "row") << (table.differs() ? "" : ", equal");
+  if (unlisted > 0) std::cout << ", " << table.different << " different, " << table.missing << " missing, " << table.extra << " extra";
+  std::cout << (table.lagged > 0 ? " (" + std::to_string(table.lagged) + " caught up meanwhile)\n" : "\n");
+  print_names("  missing columns: ", table.missing_columns);
+  print_names("  columns that only the mirror has: ", table.extra_columns);
+  for (const auto& row : table.examples) {
+    std::cout << "  " << difference_name(row.kind) << " " << printable(row.key) << (row.count > 1 ? " (" + std::to_string(row.count) + " times)" : "");
+    print_names(": ", row.columns, "");
+    std::cout << "\n";
+    unlisted -= row.count;
+  }
+  if (unlisted > 0) std::cout << "  and " << unlisted << " more (--max-rows lists them)\n";
+}
+
+void print_verdict(const Verdict& verdict, const std::string& command) {
+  std::ranges::for_each(verdict.tables, print_table_verdict);
+  print_names("tables that only the mirror has: ", verdict.extra_tables);
+  std::cout << "\n" << verify_result(verdict.outcome).name << ": ";
+  const auto all = counted(verdict.tables.size(), "table");
+  switch (verdict.outcome) {
+    case Verdict::Outcome::equal: std::cout << all; break;
+    case Verdict::Outcome::different: std::cout << std::ranges::count_if(verdict.tables, &TableVerdict::differs) << " of " << all; break;
+    case Verdict::Outcome::failed: std::cout << "not all tables could be compared"; break;
+    case Verdict::Outcome::lagging: std::cout << "rows were still changing, so these differences may be lag. Check that the mirror is running, or raise --wait";
+  }
+  std::cout << "\n";
+  if (command.empty()) return;
+  std::cout << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
+            << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables") << ":\n  " << printable(command)
+            << "\nIf a server runs the mirror: flexiconnect sources reset LABEL --table TABLE\n"
+            << "If the mirror waits for a table or row that was removed from it, use --restart instead.\n";
+}
+
+std::string snapshot_command(const VerifyFlags& flags, const Verdict& verdict) {
+  std::vector<std::string> words;
+  if (!flags.data_dir.empty()) words = {"--data-dir", flags.data_dir};
+  for (const auto& table : verdict.tables)
+    if (table.differs()) words.insert(words.end(), {"--snapshot", table.name});
+  return mirror_command(flags.arguments, words);
+}
+
+core::Result<Verdict> compare_databases(const MirrorAddresses& addresses, const VerifyFlags& flags) {
+  FLEXI_TRY(const auto source, open_database(addresses.source));
+  FLEXI_TRY(const auto mirror, open_database(addresses.destination));
+  const ProgressLine line;
+  tables::VerifyOptions options{.wait = std::chrono::seconds(flags.wait_seconds), .max_examples = flags.max_rows};
+  if (const auto show = line.progress()) options.progress = [show](const std::string& text) { show(printable(text), std::nullopt); };
+  return tables::verify(*source, *mirror, addresses.selection, options);
+}
+
+int run_verify(const VerifyFlags& flags) {
+  const auto addresses = MirrorAddresses::of(flags.arguments);
+  const auto verdict = addresses ? compare_databases(addresses.value(), flags) : addresses.error();
+  if (!verdict) {
+    report_copy_error(verdict.error());
+    if (flags.json)
+      std::cout << runtime::JsonWriter().begin_object().field("result", "failed").field("error", verdict.error().message).end_object().take() << "\n";
+    return exit_unreachable;
+  }
+  const bool has_remedy = verdict.value().outcome == Verdict::Outcome::different && addresses.value().check();
+  (flags.json ? print_verdict_json : print_verdict)(verdict.value(), has_remedy ? snapshot_command(flags, verdict.value()) : "");
+  return verify_result(verdict.value().outcome).exit_code;
+}
+
+}  // namespace
+
+void add_verify(Commands& commands) {
+  auto& flags = commands.keep<VerifyFlags>();
+  auto& command = commands.add(
+      commands.app, "verify", "Compare a database with its mirror, and name the rows that differ", [&flags] { return run_verify(flags); }, kServe);
+  add_mirror_arguments(command, flags.arguments);
+  command.add_option("--wait", flags.wait_seconds, "Seconds for which lagging rows are rechecked; 0 reports every difference at once")
+      ->transform(counted_in(std::chrono::seconds(1)))
+      ->check(CLI::Range(0, 86'400))
+      ->capture_default_str();
+  command.add_option("--max-rows", flags.max_rows, "How many differing rows of each table are listed")->check(CLI::Range(0, 1'000'000))->capture_default_str();
+  command.add_flag("--json", flags.json, "Print JSON");
+  command.add_option("--data-dir", flags.data_dir, "The mirror's data folder, for the command that is printed");
+  command.footer("It only reads. Exit codes: 0 equal, 1 different, 2 usage, 3 could not compare, 4 the mirror is still lagging.");
+}
+
+}  // namespace flexi::apps::cli

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/first_run_check.hpp"
+
+#include "apps/flows/endpoints.hpp"
+#include "drivers/endpoint/first_run.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+bool is_mistake(const core::Error& error) {
+  using enum core::ErrorKind;
+  return error.kind == unauthenticated || error.kind == permission_denied || error.kind == not_found || error.kind == invalid_argument;
+}
+
+Result<std::string> probe_for_copy(auto& endpoint) {
+  auto* special = dynamic_cast<drivers::FirstRunProbe*>(&endpoint);
+  return special ? special->probe_first_run() : endpoint.probe();
+}
+
+bool ends_by_itself(const CopyRequest& request, const CopyAddresses& addresses) {
+  return request.drain || request.peek || request.limit > 0 || (addresses.is_finite && !addresses.follows);
+}
+
+}  // namespace
+
+FirstRunCheck::FirstRunCheck(const CopyRequest& request, const CopyAddresses& addresses, std::unique_ptr<core::Source> source)
+    : request_(request), addresses_(addresses), source_(std::move(source)),
+      exits_on_mistake_(request.no_wait || (request.on_terminal && ends_by_itself(request, addresses))) {}
+
+Result<void> FirstRunCheck::check_source() const {
+  if (!exits_on_mistake_) return core::ok();
+  const auto probed = probe_for_copy(*source_);
+  if (!probed && is_mistake(probed.error())) return probed.error();
+  return core::ok();
+}
+
+bool FirstRunCheck::must_hold_source() {
+  auto* queue = dynamic_cast<drivers::QueueReader*>(source_.get());
+  if (!queue || request_.peek) return false;
+  if (!can_start_later_)
+    if (const auto answer = queue->can_start_later()) can_start_later_ = answer.value();
+  return can_start_later_.value_or(true);  // nothing could be read from it now anyway
+}
+
+Result<std::vector<core::Error>> FirstRunCheck::check_destinations() {
+  std::vector<core::Error> failures;
+  for (const auto& entry : addresses_.action.to) {
+    if (file_path_of(entry.url)) continue;  // CopyAddresses has checked it
+    FLEXI_TRY(const auto destination, check_destination(entry.url));
+    if (!destination || (!exits_on_mistake_ && !must_hold_source())) continue;
+    const auto probed = probe_for_copy(*destination);
+    if (probed || probed.error().kind == core::ErrorKind::unimplemented) continue;
+    if (exits_on_mistake_ && is_mistake(probed.error())) return probed.error();
+    if (must_hold_source()) failures.push_back(probed.error());
+  }
+  return failures;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/copy/single_files.hpp"
+
+#include <filesystem>
+
+#include "apps/flows/endpoints.hpp"
+
+namespace flexi::apps {
+
+bool SingleFiles::has_staged_records(const std::string& state_folder) {
+  std::error_code missing;
+  return !std::filesystem::is_empty(staging_folder(state_folder), missing) && !missing;
+}
+
+core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, const std::string& state_folder, const CopyObserver& observer) {
+  SingleFiles opened;
+  for (const auto& entry : addresses.action.to) {
+    auto& file = opened.files_.emplace_back();
+    const auto staging_path = staging_folder(state_folder) + "/" + std::to_string(opened.files_.size());
+    if (file_path_of(entry.url)) {
+      FLEXI_TRY(const auto to, drivers::Endpoint::parse(entry.url));
+      FLEXI_TRY(file, connectors::file::SingleFile::open(to, staging_path));
+    }
+    if (!file && connectors::file::status_of(staging_path))
+      return core::invalid_argument("an earlier run has collected rows for one Parquet or Avro file: finish it with its former address, or add --restart");
+    if (file && (addresses.follows || !addresses.is_finite))
+      observer.notice(file->name() + " is written when the copy ends, also by Ctrl-C; a folder gets files meanwhile");
+  }
+  return opened;
+}
+
+void SingleFiles::replace_destinations(pipeline::FlowSpec& flow) const {
+  for (std::size_t i = 0; auto& destination : flow.destinations) {
+    if (destination.steps) continue;
+    if (const auto& file = files_.at(i++)) destination.ordered = file;
+  }
+}
+
+core::Result<void> SingleFiles::finish(const Copied& copied, const CopyObserver& observer) const {
+  for (const auto& file : files_) {
+    if (!file) continue;
+    if (copied.waiting > 0) {
+      observer.notice("warning: " + file->name() + " gets its rows once no message is waiting: run the copy again");
+    } else if (auto finished = file->finish(); !finished) {
+      finished.error().message += " (the rows for " + file->name() + " are kept for the next run)";
+      return finished;
+    }
+  }
+  return core::ok();
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/mirror/mirror_addresses.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "apps/copy/copy_addresses.hpp"
+#include "apps/flows/endpoints.hpp"
+#include "runtime/config/references.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+using drivers::Endpoint;
+
+namespace {
+
+Result<Endpoint> parse_database_address(const std::string& url) {
+  FLEXI_TRY(auto endpoint, Endpoint::parse(url));
+  if (const auto* connector = connector_of(endpoint); connector && connector->open_database) return endpoint;
+  std::string schemes;
+  for (const auto* connector : all_connectors())
+    if (connector->open_database) schemes.append(schemes.empty() ? "" : ", ").append(connector->schemes.front()).append(":");
+  return endpoint.wrong("is not a database, whose address begins with one of " + schemes);
+}
+
+/// A reader ignores the options that it does not need, so a misspelt one would go unnoticed.
+Result<void> check_option_names(Endpoint endpoint, const auto& factory) {
+  std::erase_if(endpoint.options, [](auto& option) { return option.first == "id" || option.first == "shared"; });
+  auto inspected = endpoint;
+  Result<void> checked = core::ok();
+  inspected.inspect = [&](const runtime::Describe& describe) { checked = endpoint.read_options(describe); };
+  (void)factory(inspected);
+  const auto made = factory(endpoint);  // it may pass further options on to its driver
+  return !checked && !made && made.error().message == checked.error().message ? checked : core::ok();
+}
+
+/// Adds to the list that the option has, if any.
+Result<void> add_to_option(std::string& url, const std::string& name, const std::vector<std::string>& values) {
+  if (values.empty()) return core::ok();
+  std::string list;
+  for (const auto& value : values) {
+    if (value.empty()) return core::invalid_argument("a pattern of --include or --exclude is empty");
+    if (!list.empty()) list += ',';
+    for (const char c : value) list += c == '%' ? "%25" : c == '&' ? "%26" : c == '$' ? "%24" : c == '@' ? "%40" : std::string(1, c);
+  }
+  FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
+  const auto at = std::min(url.find("?" + name + "="), url.find("&" + name + "="));
+  if (at != url.npos) url.insert(at + name.size() + 2, endpoint.option(name).empty() ? list : list + ",");
+  else if (!endpoint.option(name).empty()) return endpoint.wrong("already has the option " + name + ": name the tables either there or with flags");
+  else url += (url.ends_with('?') ? "" : endpoint.options.empty() ? "?" : "&") + name + "=" + list;
+  return core::ok();
+}
+
+std::string without_passwords(std::string url, const std::string& side) {
+  const auto replace = [&](std::size_t begin, std::size_t end, const char* name) {
+    if (!runtime::is_reference(url.substr(begin, end - begin))) url.replace(begin, end - begin, "${" + side + name + "}");
+  };
+  if (const auto slashes = url.find("://"); slashes != url.npos) {
+    const auto at = url.rfind('@', runtime::find_outside_references(url, "/?", slashes + 3));
+    const auto colon = runtime::find_outside_references(url, ":", slashes + 3);
+    if (at != url.npos && colon < at) replace(colon + 1, at, "_PASSWORD");
+  }
+  for (const auto& [option, name] : {std::pair("password=", "_KEY_PASSWORD"), {"properties=", "_AUTH_PROPERTIES"}})
+    if (const auto at = runtime::in_lower_case(url).find(option); at != url.npos) replace(url.find('=', at) + 1, url.find('&', at), name);
+  return url;
+}
+
+std::string shell_word(const std::string& word) {
+  if (std::ranges::all_of(word, [](unsigned char c) { return std::isalnum(c) || std::string_view("-_./:@,").find(static_cast<char>(c)) != std::string::npos; }))
+    return word;
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? "'\\''" : std::string(1, c);
+  return quoted + "'";
+}
+
+}  // namespace
+
+Result<MirrorAddresses> MirrorAddresses::of(const MirrorArguments& arguments) {
+  auto source = address_of_argument(arguments.source), destination = address_of_argument(arguments.destination);
+  FLEXI_TRY(auto from, parse_database_address(source));
+  FLEXI_TRY(const auto to, parse_database_address(destination));
+  const auto& connector = *connector_of(from);
+  FLEXI_TRY(check_option_names(from, connector.source));
+  FLEXI_TRY(check_option_names(to, connector_of(to)->destination));
+  const bool names_changes = !from.option("changes").empty() || (connector.reads_changes && connector.source(from) && connector.reads_changes(from));
+  FLEXI_TRY(add_to_option(source, "changes", names_changes || !arguments.include.empty() ? arguments.include : std::vector<std::string>{"*"}));
+  FLEXI_TRY(add_to_option(source, "exclude", arguments.exclude));
+  FLEXI_TRY(to.option("apply").empty() ? add_to_option(destination, "apply", {"changes"}) : core::ok());
+  FLEXI_TRY(to.option("create").empty() ? add_to_option(destination, "create", {"yes"}) : core::ok());
+  FLEXI_TRY(from, Endpoint::parse(source));
+  const auto included = from.option("changes");
+  return MirrorAddresses{.source = source, .destination = destination, .selection = {included.empty() ? "*" : included, from.option("exclude")}};
+}
+
+Result<void> MirrorAddresses::check() const {
+  FLEXI_TRY(open_source(source));
+  FLEXI_TRY(check_destination(destination));
+  return core::ok();
+}
+
+Result<std::unique_ptr<tables::Database>> open_database(const std::string& url) {
+  FLEXI_TRY(const auto endpoint, parse_database_address(url));
+  return connector_of(endpoint)->open_database(endpoint);
+}
+
+std::string mirror_command(const MirrorArguments& arguments, const std::vector<std::string>& further_words) {
+  auto command = "flexiconnect mirror " + shell_word(without_passwords(arguments.source, "SOURCE")) + " " +
+                 shell_word(without_passwords(arguments.destination, "DESTINATION"));
+  for (const auto& pattern : arguments.include) command += " --include " + shell_word(pattern);
+  for (const auto& pattern : arguments.exclude) command += " --exclude " + shell_word(pattern);
+  for (const auto& word : further_words) command += " " + shell_word(word);
+  return command;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/mirror/mirror_plan.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/flows/endpoints.hpp"
+#include "drivers/endpoint/suggestion.hpp"
+#include "tables/verify/verify.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+/// Null: the mirror will create it.
+Result<std::unique_ptr<tables::Database>> open_existing_database(const std::string& url) {
+  auto opened = open_database(url);
+  if (!opened && opened.error().kind == core::ErrorKind::not_found) return std::unique_ptr<tables::Database>();
+  return opened;
+}
+
+Result<MirrorPlan::Target> inspect_target(tables::Database* database, const tables::Schema& source) {
+  if (!database) return MirrorPlan::Target::missing;
+  FLEXI_TRY(const auto table, database->mirror_of(source));
+  if (!table) return MirrorPlan::Target::missing;
+  auto target = MirrorPlan::Target::empty;
+  const auto note_row = [&target](std::string_view) {
+    target = MirrorPlan::Target::has_rows;
+    return false;
+  };
+  FLEXI_TRY(database->read(*table, {}, note_row));
+  return target;
+}
+
+}  // namespace
+
+Result<void> check_pairing(const MirrorAddresses& addresses) {
+  FLEXI_TRY(const auto source, open_database(addresses.source));
+  FLEXI_TRY(const auto destination, open_existing_database(addresses.destination));
+  return destination ? tables::check_pairing(*source, *destination, addresses.selection) : core::ok();
+}
+
+Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& addresses) {
+  FLEXI_TRY(const auto source, open_database(addresses.source));
+  FLEXI_TRY(const auto definitions, source->tables());
+  std::set<std::string> names;
+  for (const auto& table : definitions) names.insert(tables::display_name(table.schema, table.table));
+  std::vector<std::string> warnings;
+  for (const auto* patterns : {&addresses.selection.included(), &addresses.selection.excluded()})
+    for (const auto& pattern : *patterns)
+      if (std::ranges::none_of(definitions, [&pattern](auto& table) { return tables::Selection::matches(pattern, table.schema, table.table); }))
+        warnings.push_back("no table matches " + pattern + " (names are case-sensitive)" + drivers::suggestion(pattern, names));
+  FLEXI_TRY(const auto writer, check_destination(addresses.destination));
+  constexpr std::string_view kObjection = "but ";
+  if (const auto probed = writer->probe(); probed && probed.value().starts_with(kObjection)) warnings.push_back(probed.value().substr(kObjection.size()));
+  return warnings;
+}
+
+Result<MirrorPlan> MirrorPlan::of(const MirrorAddresses& addresses) {
+  FLEXI_TRY(const auto reader, open_source(addresses.source));
+  FLEXI_TRY(const auto writer, check_destination(addresses.destination));
+  FLEXI_TRY(check_pairing(addresses));
+  MirrorPlan plan{.creates_tables = writer->takes_control_events()};
+  FLEXI_TRY(plan.source, reader.source->plan());
+  FLEXI_TRY(const auto source, open_database(addresses.source));
+  FLEXI_TRY(const auto destination, open_existing_database(addresses.destination));
+  FLEXI_TRY(const auto definitions, source->tables());
+  for (const auto& definition : definitions) {
+    const auto name = tables::display_name(definition.schema, definition.table);
+    if (std::ranges::count(plan.source.tables, name, &core::SourcePlan::Table::name) == 0) continue;
+    if (const auto target = inspect_target(destination.get(), definition)) plan.targets[name] = target.value();
+    else plan.source.problems.push_back(name + ": " + target.error().message);
+  }
+  return plan;
+}
+
+}  // namespace flexi::apps

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/file/single_file.hpp"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <future>
+#include <utility>
+
+#include "connectors/file/file_names.hpp"
+#include "connectors/file/folder_store.hpp"
+#include "formats/container_formats.hpp"
+#include "runtime/text/text_file.hpp"
+
+namespace flexi::connectors::file {
+
+using core::Result;
+
+Result<std::shared_ptr<SingleFile>> SingleFile::open(const drivers::Endpoint& to, const std::string& staging_path) {
+  if (!names_one_container(to)) return std::shared_ptr<SingleFile>();
+  formats::EncodeOptions options;
+  FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  if (options.format.empty()) options.format = "auto";
+  auto file = std::make_shared<SingleFile>(runtime::expand_home(to.path), std::move(options), staging_path);
+  FLEXI_TRY(file->recover());
+  return file;
+}
+
+SingleFile::SingleFile(std::string name, formats::EncodeOptions options, const std::string& staging_path)
+    : name_(std::move(name)), path_(real_path(name_)), options_(std::move(options)), staged_(staging_path) {}
+
+Result<void> SingleFile::recover() {
+  if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0 || (::access(path_.c_str(), W_OK) != 0 && errno != ENOENT))
+    return write_failure(name_);
+  FLEXI_TRY(const auto versions, FileVersions::read(path_));
+  FLEXI_TRY(refuse_foreign(versions));
+  FLEXI_TRY(const auto token, staged_.token());
+  return versions.includes(token) ? staged_.remove() : core::ok();
+}
+
+Result<void> SingleFile::refuse_foreign(const FileVersions& versions) const {
+  if (!versions.is_foreign()) return core::ok();
+  return core::invalid_argument(name_ + " exists, but is not as a copy left it, so rows can't be added to it: move it away, or name another file or a folder");
+}
+
+Result<void> SingleFile::add_stored(const formats::FileRecord& record) {
+  auto added = writer_->add(record);
+  if (added || added.error().kind != core::ErrorKind::invalid_argument) return added;
+  return core::unavailable(name_ + " can't keep an earlier row: " + added.error().message + "; use the former options, or move the file away");
+}
+
+Result<void> SingleFile::start_writer(const FileVersions& versions, std::optional<std::uint64_t> resumed_at) {
+  FLEXI_TRY(refuse_foreign(versions));
+  FLEXI_TRY(early_output_, formats::TemporaryFile::create());
+  const auto sink = [this](std::string_view bytes) { return output_ ? output_->append(bytes) : early_output_->append(bytes); };
+  FLEXI_TRY(writer_, formats::make_file_writer(options_, name_, sink));
+  base_hash_ = versions.hash();
+  if (versions.file()) {
+    const auto unreadable = [this](std::string_view reason) { return core::unavailable((name_ + " can't be added to: ").append(reason)); };
+    const auto reader = formats::container_format(options_.format, name_)->open_reader(versions.file().fd(), 0);
+    if (!reader) return unreadable(reader.error().message);
+    for (;;) {
+      const auto next = reader.value()->next();
+      if (!next) return unreadable(next.error().message);
+      const auto& record = next.value();
+      if (!record) break;
+      if (!record->defect.empty()) return unreadable(record->defect);
+      FLEXI_TRY(add_stored({.value = record->value, .schema = record->schema}));
+    }
+  }
+  new_records_ = 0;
+  return staged_.replay(resumed_at, [this](const formats::FileRecord& record) {
+    ++new_records_;
+    return add_stored(record);
+  });
+}
+
+Result<void> SingleFile::deliver(const core::Delivery& delivery) {
+  auto result = stage(delivery);
+  if (!result) writer_.reset();
+  for (auto& outgoing : delivery.records) {
+    if (result) outgoing.stored = !outgoing.rejection;
+    else outgoing.rejection.reset();  // all of a frame's offsets must come again
+  }
+  return result;
+}
+
+Result<void> SingleFile::stage(const core::Delivery& delivery) {
+  if (const auto first = delivery.records.front().offset; !writer_ || first <= last_offset_) {
+    last_offset_ = UINT64_MAX;  // in case this throws
+    FLEXI_TRY(const auto versions, FileVersions::read(path_));
+    FLEXI_TRY(start_writer(versions, first));
+  }
+  last_offset_ = delivery.records.back().offset;
+  records_.clear();
+  for (const auto& each : delivery.records)
+    records_.push_back({.value = each.record.value_bytes(), .schema = each.schema, .is_csv_row = each.is_csv_row, .cell_format = each.cell_format});
+
+  // Rejections are rare, so the sync overlaps the search for them.
+  auto appended = std::async(std::launch::async, [this] { return staged_.append(records_, last_offset_); });
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    auto added = writer_->add(records_[i]);
+    if (!added && added.error().kind != core::ErrorKind::invalid_argument) return added;
+    if (!added) delivery.records[i].reject(std::move(added).error());
+  }
+  FLEXI_TRY(appended.get());
+  std::size_t accepted = 0;
+  for (std::size_t i = 0; i < records_.size(); ++i)
+    if (!delivery.records[i].rejection) records_[accepted++] = records_[i];
+  new_records_ += accepted;
+  if (accepted == records_.size()) return core::ok();
+  FLEXI_TRY(staged_.undo_append());
+  return staged_.append({records_.data(), accepted}, last_offset_);
+}
+
+Result<void> SingleFile::finish() {
+  FLEXI_TRY(const auto token, staged_.token());
+  if (token.empty()) return core::ok();
+  FLEXI_TRY(auto versions, FileVersions::lock(path_));
+  FLEXI_TRY(writer_ && versions.hash() == base_hash_ ? core::ok() : start_writer(versions, std::nullopt));
+  if (new_records_ > 0) {
+    PartialFile output(path_);
+    FLEXI_TRY(early_output_->copy_to([&output](std::string_view bytes) { return output.append(bytes); }));
+    output_ = &output;
+    const auto written = std::exchange(writer_, nullptr)->finish();
+    output_ = nullptr;
+    FLEXI_TRY(written);
+    FLEXI_TRY(versions.publish(output, token));
+  }
+  return staged_.remove();
+}
+
+}  // namespace flexi::connectors::file

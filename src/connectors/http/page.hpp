@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/http/options.hpp"
+#include "drivers/http/client.hpp"
+
+namespace flexi::connectors::http {
+
+/// One response, divided into records.
+struct Page {
+  struct Item {
+    std::string value, defect;
+    std::uint64_t digest;
+  };
+
+  std::vector<Item> records{};
+  std::string content_type{}, cell_format{};
+  bool has_csv_rows = false;
+  /// How many entries it lists, and their digest. If it is one record, these describe its only array; none: it has no such array.
+  std::optional<std::size_t> size = 0;
+  std::uint64_t digest = 0;
+  std::string next{};  ///< the next page's cursor or target; empty: it names none
+  std::string etag{};
+  std::string warning{};  ///< why further pages may be missed, if this is the first
+
+  /// @return invalid_argument
+  static core::Result<Page> parse(const drivers::http::Response& response, std::string_view url, const Options& options);
+  /// Of the first records. Digests are stored.
+  std::uint64_t digest_of_first(std::size_t count) const;
+};
+
+}  // namespace flexi::connectors::http

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "connectors/http/options.hpp"
+#include "core/source.hpp"
+#include "drivers/http/client.hpp"
+
+namespace flexi::connectors::http {
+
+/// The server, with its login and address guards. The application provides it, because webhooks have the same.
+class Api {
+ public:
+  virtual ~Api() = default;
+  /// Of the first page, without a login.
+  virtual const std::string& url() const = 0;
+  /// The body of a failed response contains no credentials.
+  virtual core::Result<drivers::http::Response> send(drivers::http::Request request) = 0;
+  virtual std::string hide_secrets(std::string text) const = 0;
+};
+
+/// @param name for messages @param options compiled
+std::unique_ptr<core::Source> make_source(std::string name, Options options, std::unique_ptr<Api> api);
+std::string describe_checkpoint(const std::string& checkpoint);
+
+}  // namespace flexi::connectors::http

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mongodb/mirror_cursor.hpp"
+
+#include <charconv>
+
+namespace flexi::connectors::mongodb {
+
+using core::Result;
+
+namespace {
+
+constexpr const char* kCursorCollection = "flexiconnect_cursors";
+
+}  // namespace
+
+void MirrorCursor::resume(std::string_view checkpoint) {
+  std::from_chars(checkpoint.data(), checkpoint.data() + checkpoint.size(), offset_);
+  writer_ = checkpoint.substr(checkpoint.find(' ') + 1);
+}
+
+core::Error MirrorCursor::lost_changes() const {
+  return core::unavailable(address_.name + ": the mirror has lost changes that were applied: it was restored or dropped. " +
+                           (is_required_ ? "Use" : "Empty its collections and use") +
+                           " `--restart`. In a server, first let the backlog drain, then use `flexiconnect sources reset`. To let it drain, run: db." +
+                           kCursorCollection + R"(.updateOne({"_id": ")" + writer_ + R"("}, {"$set": {"last_offset": )" + std::to_string(offset_) +
+                           R"(}}, {"upsert": true}))");
+}
+
+Result<void> MirrorCursor::tolerate(const Connection& connection, core::Error error) {
+  if (is_required_ || !connection.is_denied()) return error;
+  is_denied_ = true;
+  return core::ok();
+}
+
+Result<void> MirrorCursor::check(Connection& connection, std::string_view writer) {
+  next_writer_ = writer;
+  if (writer.empty() || is_denied_) return core::ok();
+  auto found = find_one(connection, kCursorCollection, Document().text("_id", writer_.empty() ? writer : writer_));
+  if (!found) return tolerate(connection, found.error());
+  stored_ = std::move(found).value();
+  if (const auto last = stored_.view()["last_offset"]; !writer_.empty() && (!last || last.integer() < offset_)) return lost_changes();
+  if (writer_.empty() || writer_ == writer) return core::ok();
+  FLEXI_TRY(stored_, find_one(connection, kCursorCollection, Document().text("_id", writer)));
+  return core::ok();
+}
+
+Result<Document> MirrorCursor::set(Connection& connection, const Document& fields) {
+  Document filter, entry;
+  filter.text("_id", next_writer_);
+  if (writer_ == next_writer_) filter.document("last_offset", Document().int64("$gte", offset_));
+  entry.document("q", filter).document("u", Document().document("$set", fields)).boolean("upsert", writer_ != next_writer_);
+  FLEXI_TRY(auto reply, connection.write_all(update_command(kCursorCollection, entry)));
+  if (reply.view()["n"].integer() == 0) return lost_changes();
+  return reply;
+}
+
+Result<void> MirrorCursor::advance(Connection& connection, std::uint64_t offset) {
+  if (next_writer_.empty() || is_denied_) return core::ok();
+  if (const auto reply = set(connection, Document().int64("last_offset", static_cast<std::int64_t>(offset))); !reply)
+    return tolerate(connection, reply.error());
+  writer_ = next_writer_;
+  offset_ = static_cast<std::int64_t>(offset);
+  return core::ok();
+}
+
+Result<void> MirrorCursor::save_targets(Connection& connection, const Document& targets) {
+  FLEXI_TRY(set(connection, Document().document("targets", targets)));
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::mongodb

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "connectors/mysql/catalog.hpp"
+#include "core/source.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+struct Options {
+  std::string changes{}, exclude{};
+  bool snapshot = true;
+  std::string cascades = "snapshot";
+  ZeroDates zero_dates{};  ///< describe() leaves it out, because the table source has it too
+
+  void describe(runtime::OptionVisitor& v);
+};
+
+/// For an address with the option `changes`.
+core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
+/// None: it is not a change source's.
+std::optional<std::string> describe_checkpoint(const std::string& checkpoint);
+/// Connector::reset_table
+core::Result<std::string> reset_table(const std::string& checkpoint, const std::string& table);
+
+}  // namespace flexi::connectors::mysql::changes

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/changes/event_writer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "connectors/mysql/json_values.hpp"
+#include "core/timestamp.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+namespace {
+
+void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes) {
+  char separator = '{';
+  if (!row.empty())
+    for (const auto i : indexes) {
+      out += std::exchange(separator, ',');
+      out.append(layout.quoted_names[i]).push_back(':');
+      append_json_value(out, layout.columns[i], row[i]);
+    }
+  out += separator == '{' ? "null" : "}";
+}
+
+}  // namespace
+
+RowLayout::RowLayout(const std::string& database, const Table& table)
+    : columns(table.columns), source(runtime::JsonWriter().begin_object().field("connector", kEngine).field("db", database).field("table", table.name).take()) {
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    quoted_names.push_back(runtime::JsonWriter().value(columns[i].name).take());
+    all.push_back(i);
+    if (columns[i].family == Family::json) json.push_back(i);
+  }
+  for (const auto& name : table.key) key.push_back(static_cast<std::size_t>(std::ranges::find(columns, name, &Column::name) - columns.begin()));
+  if (std::ranges::count(key, columns.size()) > 0) key.clear();
+}
+
+// Destinations tell the snapshots of a table without a key apart by "lsn".
+void EventWriter::begin_snapshot() {
+  const auto micros = core::to_unix_micros(std::chrono::system_clock::now());
+  stamp_ = R"(,"snapshot":true,"ts_ms":)" + std::to_string(micros / 1000) + R"(,"lsn":)" + std::to_string(micros) + "}}";
+}
+
+void EventWriter::begin_transaction(const Landmark& transaction) {
+  stamp_.assign(R"(,"snapshot":false,"ts_ms":)").append(std::to_string(transaction.commit_micros / 1000)).append(R"(,"gtid":)");
+  runtime::append_json_string(stamp_, transaction.gtid.str());
+  stamp_ += "}}";
+}
+
+bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
+  if (event.op == 'u' && std::ranges::any_of(layout.key, [&event](auto i) { return event.before[i] != event.after[i]; })) {
+    add(layout, {.op = 'd', .before = event.before});
+    return add(layout, {.op = 'c', .after = event.after});
+  }
+  key_.clear();
+  append_cells(key_, layout, event.after.empty() ? event.before : event.after, layout.key);
+  value_.assign(R"({"op":")").append(1, event.op).append(R"(","key":)").append(key_);
+  append_cells(value_.append(R"(,"before":)"), layout, event.before, layout.all);
+  append_cells(value_.append(R"(,"after":)"), layout, event.after, layout.all);
+  if (layout.key.empty()) append_json_nulls(R"(,"before_json_nulls":[)", layout, event.before);
+  append_json_nulls(R"(,"json_nulls":[)", layout, event.after);
+  value_.append(R"(,"source":)").append(layout.source).append(stamp_);
+  return add_record({.value = value_, .key = key_.starts_with('{') ? Cell(key_) : std::nullopt});
+}
+
+void EventWriter::append_json_nulls(std::string_view member, const RowLayout& layout, std::span<const Cell> row) {
+  bool has_begun = false;
+  for (const auto i : layout.json)
+    if (!row.empty() && runtime::trimmed(row[i].value_or("")) == "null")
+      value_.append(std::exchange(has_begun, true) ? "," : member).append(layout.quoted_names[i]);
+  if (has_begun) value_ += ']';
+}
+
+void EventWriter::add_control_event(tables::ControlEvent::Kind kind, const std::string& table) {
+  position_.is_settled = kind == tables::ControlEvent::Kind::settled;
+  if (!intake_.needs_control_events()) return;
+  tables::ControlEvent event{.kind = kind, .definition = {.engine = kEngine, .origin = position_.origin, .table = table}};
+  if (!table.empty()) {
+    const auto& definition = position_.tables.at(table).definition();
+    event.definition.columns = definition.columns;
+    event.definition.key = definition.key;
+  }
+  add_record({.value = event.value()}, event.definition.str());
+}
+
+bool EventWriter::add_record(const core::Record& record, std::string_view definition) {
+  if (partition_.empty()) partition_ = "binlog " + std::to_string(position_.start_micros);
+  core::Origin origin{.partition = partition_, .sequence = ++position_.count, .schema = definition, .is_control = !definition.empty()};
+  if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(position_.count));
+  return intake_.add(record, origin);
+}
+
+}  // namespace flexi::connectors::mysql::changes

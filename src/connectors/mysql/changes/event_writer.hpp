@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "connectors/mysql/changes/position.hpp"
+#include "core/source.hpp"
+#include "tables/control_event.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+/// How the rows of one table are written.
+struct RowLayout {
+  RowLayout(const std::string& database, const Table& table);
+
+  std::vector<Column> columns;
+  std::vector<std::string> quoted_names;  ///< as JSON
+  std::vector<std::size_t> all, key, json;  ///< indexes of columns
+  std::string source;                       ///< the start of the member "source"
+};
+
+struct RowEvent {
+  char op = 'r';
+  std::span<const Cell> before{}, after{};
+};
+
+/// Adds change events to an intake, and counts them in a position.
+/// Lifetime/threads: the source's thread; the arguments of the constructor outlive it
+class EventWriter {
+ public:
+  EventWriter(core::Intake& intake, Position& position) : intake_(intake), position_(position) {}
+
+  /// These set what the following events say of their source.
+  void begin_snapshot();
+  void begin_transaction(const Landmark& transaction);
+  /// An update that changes the key, if only its case, becomes a delete and an insert. @return as Intake::add()
+  bool add(const RowLayout& layout, const RowEvent& event);
+  /// Adds nothing unless the intake needs it. @param table of the position; empty for `settled`
+  void add_control_event(tables::ControlEvent::Kind kind, const std::string& table);
+
+ private:
+  bool add_record(const core::Record& record, std::string_view definition = {});
+  void append_json_nulls(std::string_view member, const RowLayout& layout, std::span<const Cell> row);
+
+  core::Intake& intake_;
+  Position& position_;
+  std::string partition_, stamp_, value_, key_, dedup_key_;
+};
+
+}  // namespace flexi::connectors::mysql::changes

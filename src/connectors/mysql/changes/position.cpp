@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/changes/position.hpp"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <stdexcept>
+
+#include "runtime/text/json.hpp"
+#include "runtime/text/unicode.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+namespace {
+
+namespace json = boost::json;
+
+template <class Value>
+void read_member(const json::value& parent, auto index, Value& value) {
+  value = json::value_to<Value>(parent.at(index));
+}
+
+binlog::GtidSet gtid_set_in(const json::value& text) {
+  auto set = binlog::GtidSet::parse(text.as_string());
+  if (!set) throw std::invalid_argument("not a GTID set");
+  return std::move(*set);
+}
+
+void write_landmark(runtime::JsonWriter& out, const Landmark& mark) {
+  out.begin_array().value(mark.gtid.source).value(mark.gtid.number).value(mark.gtid.server).value(mark.commit_micros).value(mark.server_id).end_array();
+}
+
+Landmark landmark_in(const json::value& list) {
+  Landmark mark;
+  read_member(list, 0U, mark.gtid.source);
+  read_member(list, 1U, mark.gtid.number);
+  read_member(list, 2U, mark.gtid.server);
+  read_member(list, 3U, mark.commit_micros);
+  read_member(list, 4U, mark.server_id);
+  return mark;
+}
+
+TableDefinition definition_in(const json::value& object) {
+  TableDefinition definition;
+  read_member(object, "key", definition.key);
+  read_member(object, "primary", definition.has_primary_key);
+  read_member(object, "last", definition.last_number);
+  for (const auto& list : object.at("columns").as_array()) {
+    auto& column = definition.columns.emplace_back();
+    read_member(list, 0U, column.number);
+    read_member(list, 1U, column.name);
+    read_member(list, 2U, column.native_type);
+    read_member(list, 3U, column.is_required);
+    column.type = Column::of(column.name, column.native_type).type();
+  }
+  return definition;
+}
+
+}  // namespace
+
+TableDefinition TableDefinition::of(const Table& table, const TableDefinition& earlier) {
+  TableDefinition definition{.columns = table.schema().columns,
+                             .key = table.key,
+                             .has_primary_key = std::ranges::count(table.unique_keys, "PRIMARY", &UniqueKey::name) > 0,
+                             .last_number = earlier.last_number};
+  for (auto& column : definition.columns) {
+    const auto* known = earlier.find(column.name);
+    column.number = known ? known->number : ++definition.last_number;
+  }
+  return definition;
+}
+
+const tables::Column* TableDefinition::find(std::string_view name) const {
+  auto found = std::ranges::find(columns, name, &tables::Column::name);
+  if (found == columns.end()) found = std::ranges::find(columns, runtime::without_case(name), [](auto& column) { return runtime::without_case(column.name); });
+  return found == columns.end() ? nullptr : &*found;
+}
+
+void TablePosition::define(TableDefinition definition) {
+  json::array columns;
+  for (const auto& column : definition.columns) columns.emplace_back(json::array{column.number, column.name, column.native_type, column.is_required});
+  definition_json_ = json::serialize(json::object{
+      {"key", json::value_from(definition.key)}, {"primary", definition.has_primary_key}, {"last", definition.last_number}, {"columns", columns}});
+  definition_ = std::move(definition);
+}
+
+std::string Position::str() const {
+  runtime::JsonWriter out;
+  out.begin_object().field("gtids", executed.str()).field("start", start_micros).field("count", count).field("origin", origin);
+  write_landmark(out.key("latest"), latest);
+  write_landmark(out.key("partial"), partial);
+  out.field("ordinal", ordinal).field("control", has_control_events).field("settled", is_settled).key("tables").begin_object();
+  for (const auto& [name, table] : tables) {
+    out.key(name).begin_array().value(static_cast<int>(table.state)).value(table.snapshot.str()).begin_array();
+    for (const auto& value : table.last_key) out.value(value);
+    out.end_array().raw(table.definition_json()).end_array();
+  }
+  out.end_object().key("prepared").begin_object();
+  for (const auto& [id, names] : prepared) {
+    out.key(id).begin_array();
+    for (const auto& name : names) out.begin_array().value(name.database).value(name.table).end_array();
+    out.end_array();
+  }
+  return out.end_object().end_object().take();
+}
+
+std::optional<Position> Position::parse(std::string_view checkpoint) try {
+  const auto object = json::parse(checkpoint);
+  Position position{.executed = gtid_set_in(object.at("gtids")), .latest = landmark_in(object.at("latest")), .partial = landmark_in(object.at("partial"))};
+  read_member(object, "start", position.start_micros);
+  read_member(object, "count", position.count);
+  read_member(object, "origin", position.origin);
+  read_member(object, "ordinal", position.ordinal);
+  read_member(object, "control", position.has_control_events);
+  read_member(object, "settled", position.is_settled);
+  for (const auto& [name, list] : object.at("tables").as_object()) {
+    auto& table = position.tables[name];
+    table.state = static_cast<TablePosition::State>(list.at(0).as_int64());
+    table.snapshot = gtid_set_in(list.at(1));
+    read_member(list, 2U, table.last_key);
+    table.define(definition_in(list.at(3)));
+  }
+  for (const auto& [id, list] : object.at("prepared").as_object()) {
+    auto& names = position.prepared[id];
+    for (const auto& name : list.as_array()) names.insert({.database = name.at(0).as_string().c_str(), .table = name.at(1).as_string().c_str()});
+  }
+  return position;
+} catch (const std::exception&) {
+  return std::nullopt;
+}
+
+}  // namespace flexi::connectors::mysql::changes

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/changes/read_view.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+using core::Result;
+
+namespace {
+
+constexpr const char* kBeginSnapshot = "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY";
+
+/// BINLOG_GTID_POS() scans the file, and fails at an event above max_allowed_packet.
+Result<binlog::GtidSet> mariadb_snapshot_gtids(Connection& connection) {
+  FLEXI_TRY(auto current, select_gtids(connection, "@@gtid_binlog_pos"));
+  FLEXI_TRY(const auto end, connection.query("SHOW MASTER STATUS"));
+  FLEXI_TRY(const auto place, connection.query("SHOW STATUS LIKE 'binlog_snapshot_%'"));
+  if (end.at(0).at(0) == place.at(0).at(1) && end.at(0).at(1) == place.at(1).at(1)) return current;
+  auto found = select_gtids(connection, "BINLOG_GTID_POS(" + literal(place.at(0).at(1)) + ", " + literal(place.at(1).at(1)) + ")");
+  if (!found && !connection.is_broken()) found.error().message += ". To fix it: FLUSH BINARY LOGS";
+  return found;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Connection>> ReadView::connect() const {
+  FLEXI_TRY(auto connection, capture_.server.connect());
+  FLEXI_TRY(connection->execute("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
+  FLEXI_TRY(connection->execute(connection->is_mariadb() ? "SET max_statement_time = 0" : "SET max_execution_time = 0"));
+  return connection;
+}
+
+Result<void> ReadView::open(const Table& table) {
+  // A migration that waits for the previous table would block the application's queries behind it.
+  if (is_shared_ && table.storage_engine == "InnoDB") return connection_->execute("ROLLBACK TO unlocked");
+  auto required = capture_.position.executed;
+  if (capture_.position.ordinal != 0) required.add(capture_.position.partial.gtid);
+  FLEXI_TRY(capture_.wait_until_executed(required));
+  lock_holder_.reset();
+  FLEXI_TRY(connection_, connect());
+  FLEXI_TRY(begin_for(table));
+  if (connection_->is_mariadb()) {
+    FLEXI_TRY(included_, mariadb_snapshot_gtids(*connection_));
+  }
+  if (!included_.contains(required)) return core::unavailable("the server has not yet committed all that it has logged");
+  return connection_->execute("SAVEPOINT unlocked");
+}
+
+Result<void> ReadView::begin_for(const Table& table) {
+  constexpr int kAttemptsWithoutLock = 20;
+  const bool has_versions = table.storage_engine == "InnoDB";
+  is_shared_ = false;
+  for (int attempt = 0; has_versions && attempt < kAttemptsWithoutLock; ++attempt) {
+    FLEXI_TRY(is_shared_, begin());
+    if (is_shared_) return core::ok();
+  }
+  FLEXI_TRY(lock(table.name));
+  FLEXI_TRY(begin());
+  if (has_versions) lock_holder_.reset();
+  return core::ok();
+}
+
+// The reported position can include an XA COMMIT that is not visible yet.
+Result<bool> ReadView::begin_on_mariadb() {
+  constexpr const char* kCountXaCommits = "SHOW GLOBAL STATUS LIKE 'Com_xa_commit'";
+  FLEXI_TRY(const auto commits_before, connection_->query(kCountXaCommits));
+  FLEXI_TRY(const auto prepared, connection_->query("XA RECOVER"));
+  FLEXI_TRY(connection_->execute(kBeginSnapshot));
+  FLEXI_TRY(const auto commits_after, connection_->query(kCountXaCommits));
+  return prepared.empty() && commits_before == commits_after;
+}
+
+// A GTID is owned from before its transaction is visible until it is in gtid_executed.
+Result<bool> ReadView::begin_on_mysql() {
+  FLEXI_TRY(included_, select_gtids(*connection_, "@@global.gtid_executed"));
+  FLEXI_TRY(connection_->execute(kBeginSnapshot));
+  FLEXI_TRY(const auto owned, connection_->query("SELECT @@global.gtid_owned"));
+  FLEXI_TRY(const auto later, select_gtids(*connection_, "@@global.gtid_executed"));
+  return owned.at(0).at(0).empty() && included_.contains(later);
+}
+
+Result<void> ReadView::lock(const std::string& table) {
+  constexpr unsigned kLockWaitTimeout = 1205;
+  FLEXI_TRY(lock_holder_, connect());
+  FLEXI_TRY(lock_holder_->execute("SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, autocommit = 0"));
+  auto locked = lock_holder_->execute("LOCK TABLES " + quoted_name(table) + " READ");
+  // Overlapping writers starve a read lock.
+  if (!locked && lock_holder_->error_number() == kLockWaitTimeout) locked = lock_holder_->execute("LOCK TABLES " + quoted_name(table) + " WRITE");
+  if (locked) return core::ok();
+  const auto remedy = ". To fix it: " + capture_.server.grant("LOCK TABLES ON " + quoted_name(capture_.server.database()) + ".*");
+  return core::unavailable("the snapshot of " + table + " waits for a lock (" + locked.error().message + ")" +
+                           (locked.error().kind == core::ErrorKind::permission_denied ? remedy : ""));
+}
+
+}  // namespace flexi::connectors::mysql::changes

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "connectors/mysql/changes/capture.hpp"
+
+namespace flexi::connectors::mysql::changes {
+
+/// A transaction that sees exactly a known set of transactions, among them all that the source has read.
+///
+/// MariaDB reports that set. MySQL does not, so its view must begin while nothing commits; failing that, it holds for one table, which is locked
+/// for that instant. A table without transactions stays locked until the next is opened.
+class ReadView {
+ public:
+  explicit ReadView(Capture& capture) : capture_(capture) {}
+
+  /// Keeps the current view if it holds for this table too.
+  core::Result<void> open(const Table& table);
+  /// Only its holder can read a locked table, because others queue behind the waiting writers.
+  Connection& connection() { return lock_holder_ ? *lock_holder_ : *connection_; }
+  const binlog::GtidSet& included() const { return included_; }
+
+ private:
+  core::Result<std::unique_ptr<Connection>> connect() const;
+  core::Result<void> begin_for(const Table& table);
+  /// @return whether the view holds for all InnoDB tables
+  core::Result<bool> begin() { return connection_->is_mariadb() ? begin_on_mariadb() : begin_on_mysql(); }
+  core::Result<bool> begin_on_mariadb();
+  core::Result<bool> begin_on_mysql();
+  core::Result<void> lock(const std::string& table);
+
+  Capture& capture_;
+  std::unique_ptr<Connection> connection_, lock_holder_;
+  binlog::GtidSet included_;
+  bool is_shared_ = false;
+};
+
+}  // namespace flexi::connectors::mysql::changes

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads tables for `verify`.
+
+#include <utility>
+
+#include "connectors/mysql/json_values.hpp"
+#include "connectors/mysql/mysql.hpp"
+#include "runtime/text/json_members.hpp"
+#include "tables/database.hpp"
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+/// @return a condition for these keys and possibly others, or for all rows
+std::string condition_of_keys(const Table& table, std::span<const std::string> keys) {
+  std::string condition;
+  runtime::JsonMembers parser;
+  for (const auto& key : keys) {
+    if (!parser.parse(key)) return "true";
+    condition += condition.empty() ? "true" : " OR true";
+    for (const auto& field : parser.members()) {
+      const auto* column = table.find(field.name);
+      const bool is_comparable = column && (column->family == Family::integer || (column->data_type == "varchar" && column->charset == "utf8mb4"));
+      if (is_comparable) condition += " AND " + quoted_name(column->name) + " = " + cell_literal(*column, field.text);
+    }
+  }
+  return condition.empty() ? "true" : condition;
+}
+
+class DatabaseReader final : public tables::Database {
+ public:
+  DatabaseReader(Address address, const drivers::Endpoint& endpoint, std::unique_ptr<Connection> connection)
+      : address_(std::move(address)), document_(endpoint.option("document")), zero_dates_{.policy = endpoint.option("zero_dates")},
+        connection_(std::move(connection)) {}
+
+  Result<std::string> identity() override { return address_.named(database_identity(*connection_)); }
+  bool names_table() const override { return !address_.table.empty(); }
+
+  Result<std::vector<tables::Schema>> tables() override {
+    FLEXI_TRY(const auto names, names_table() ? std::vector{address_.table} : address_.named(table_names(*connection_)));
+    std::vector<tables::Schema> schemas;
+    for (const auto& name : names) {
+      FLEXI_TRY(const auto table, describe(name));
+      schemas.push_back(table.schema());
+    }
+    return schemas;
+  }
+
+  Result<std::optional<tables::Schema>> mirror_of(const tables::Schema& source) override {
+    const auto table = describe(names_table() ? address_.table : tables::display_name(source.schema, source.table));
+    if (!table && table.error().kind == core::ErrorKind::not_found) return std::optional<tables::Schema>();
+    if (!table) return table.error();
+    auto schema = table.value().schema();
+    schema.document = document_;
+    return std::optional(std::move(schema));
+  }
+
+  Result<void> read(const tables::Schema& wanted, std::span<const std::string> keys, const RowHandler& handle) override {
+    FLEXI_TRY(const auto table, describe(wanted.table));
+    std::vector<Column> columns;
+    for (const auto& each : wanted.columns) {
+      const auto* column = table.find(each.name);
+      if (!column) return core::unavailable(address_.name + ": the table " + table.name + " was altered meanwhile: try again");
+      columns.push_back(*column);
+    }
+    const RowJson format(columns, RowJson::Nulls::omitted);
+    std::string json;
+    const auto on_row = [&](std::span<const Cell> row) {
+      json.clear();
+      format.append(json, row);
+      return handle(json);
+    };
+    const auto sql =
+        "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) + " WHERE " + condition_of_keys(table, keys);
+    FLEXI_TRY(address_.named(connection_->execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")));
+    FLEXI_TRY(address_.named(connection_->stream(sql, on_row, std::chrono::minutes(30))));
+    return reconnect();
+  }
+
+  /// It covers the whole server. Handler_write would also count temporary tables.
+  Result<std::string> write_marker() override {
+    FLEXI_TRY(const auto counters,
+              address_.named(connection_->query("SHOW GLOBAL STATUS WHERE variable_name REGEXP '^Com_(insert|update|delete|replace|load)'")));
+    std::string marker;
+    for (const auto& counter : counters) marker += counter[1] + " ";
+    return marker;
+  }
+
+ private:
+  Result<void> reconnect() {
+    if (connection_->is_alive()) return core::ok();
+    FLEXI_TRY(connection_, address_.named(address_.connect()));
+    return core::ok();
+  }
+
+  Result<Table> describe(const std::string& name) {
+    FLEXI_TRY(reconnect());
+    FLEXI_TRY(auto table, address_.named(describe_table(*connection_, name)));
+    zero_dates_.apply(table);
+    return table;
+  }
+
+  const Address address_;
+  const std::string document_;
+  const ZeroDates zero_dates_;
+  std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {
+  if (!endpoint.option("query").empty()) return endpoint.wrong("a query cannot be compared: name a table or view");
+  auto server = endpoint;
+  std::erase_if(server.options, [](const auto& option) { return !option.first.starts_with("ssl"); });
+  FLEXI_TRY(auto address, Address::of(server, [](runtime::OptionVisitor&) {}));
+  auto connection = address.named(address.connect());
+  if (connection) return std::unique_ptr<tables::Database>(std::make_unique<DatabaseReader>(std::move(address), endpoint, std::move(connection).value()));
+  if (connection.error().kind == core::ErrorKind::not_found) connection.error().kind = core::ErrorKind::invalid_argument;  // a mirror does not create it
+  return connection.error();
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/json_values.hpp"
+
+#include <charconv>
+#include <cmath>
+#include <iterator>
+#include <utility>
+
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::connectors::mysql {
+
+namespace {
+
+/// For ZEROFILL, and the year 0000.
+std::string_view without_zero_fill(std::string_view number) {
+  while (number.size() > 1 && number[0] == '0' && number[1] != '.') number.remove_prefix(1);
+  return number;
+}
+
+void append_shortest_real(std::string& out, std::string_view text, Family family) {
+  double number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  char buffer[32];
+  // In fixed notation, a large number gets more digits than it needs, which a destination refuses to round.
+  const auto write = [&buffer](auto value) {
+    const bool is_large = std::abs(static_cast<double>(value)) >= (sizeof value == sizeof(float) ? 1e7 : 1e15);
+    return is_large ? std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific) : std::to_chars(buffer, std::end(buffer), value);
+  };
+  out.append(buffer, (family == Family::float32 ? write(static_cast<float>(number)) : write(number)).ptr);
+}
+
+void append_iso_time(std::string& out, std::string_view text, Family family) {
+  if (text.find('.') != text.npos) text = text.substr(0, text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.remove_suffix(1);
+  out.append(1, '"').append(text);
+  if (const auto space = text.find(' '); space != text.npos) out[out.size() - text.size() + space] = 'T';
+  out += family == Family::timestamp ? "Z\"" : "\"";
+}
+
+/// MariaDB keeps line breaks, and accepts some text that is not JSON.
+void append_json_column(std::string& out, std::string_view text) {
+  if (!runtime::is_json(text)) return runtime::append_json_string(out, text);
+  for (const char c : runtime::trimmed(text)) out += c == '\n' || c == '\r' ? ' ' : c;
+}
+
+}  // namespace
+
+std::string select_expression(const Column& column) {
+  const bool is_rounded = column.family == Family::float32 || (column.family == Family::float64 && column.length > 0);
+  return quoted_name(column.name) + (is_rounded ? " * 1e0" : column.family == Family::bit ? " | 0" : "");
+}
+
+std::string select_list(std::span<const Column> columns) {
+  std::string list;
+  for (const auto& column : columns) list.append(list.empty() ? "" : ", ").append(select_expression(column));
+  return list;
+}
+
+bool is_null(const Column& column, const Cell& cell) {
+  return !cell || (column.zero_is_null && (cell->starts_with("0000") || cell->find("-00") != cell->npos));
+}
+
+void append_json_value(std::string& out, const Column& column, const Cell& cell) {
+  if (is_null(column, cell)) {
+    out += "null";
+    return;
+  }
+  const auto text = cell.value_or("");
+  switch (column.family) {
+    case Family::integer:
+    case Family::decimal: out += without_zero_fill(text); break;
+    case Family::float32:
+    case Family::float64: append_shortest_real(out, text, column.family); break;
+    case Family::bit: out += column.length > 1 ? text : text == "0" ? "false" : "true"; break;
+    case Family::text: runtime::append_json_string(out, text); break;
+    case Family::bytes: out.append(R"("\\x)").append(runtime::to_hex(text)).push_back('"'); break;
+    case Family::date:
+    case Family::time:
+    case Family::datetime:
+    case Family::timestamp: append_iso_time(out, text, column.family); break;
+    case Family::json: append_json_column(out, text);
+  }
+}
+
+std::string cell_literal(const Column& column, std::string_view cell) {
+  if (column.family == Family::bytes) return "x'" + runtime::to_hex(cell) + "'";
+  const bool is_exact_number = column.family == Family::integer || column.family == Family::decimal || column.family == Family::bit;
+  return is_exact_number && cell.find_first_not_of("-.0123456789") == cell.npos ? std::string(cell) : literal(cell);
+}
+
+RowJson::RowJson(std::vector<Column> columns, Nulls nulls) : columns_(std::move(columns)), nulls_(nulls) {
+  for (const auto& column : columns_) labels_.push_back(runtime::JsonWriter().value(column.name).take() + ":");
+}
+
+void RowJson::append(std::string& out, std::span<const Cell> row) const {
+  out += '{';
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    if (nulls_ == Nulls::omitted && is_null(columns_[i], row[i])) continue;
+    if (out.back() != '{') out += ',';
+    append_json_value(out += labels_[i], columns_[i], row[i]);
+  }
+  out += '}';
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The server's text of a value, as JSON in the forms of docs/guides/changes.md.
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/mysql/catalog.hpp"
+
+namespace flexi::connectors::mysql {
+
+/// The server prints a FLOAT with six digits, and a BIT as bytes or digits depending on the plan, so these are selected as plain numbers.
+std::string select_expression(const Column& column);
+std::string select_list(std::span<const Column> columns);
+
+/// Also true of a zero date with Column::zero_is_null.
+bool is_null(const Column& column, const Cell& cell);
+/// @param cell as select_expression() gives it
+void append_json_value(std::string& out, const Column& column, const Cell& cell);
+/// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot bound a range.
+std::string cell_literal(const Column& column, std::string_view cell);
+
+/// Writes rows as JSON objects.
+class RowJson {
+ public:
+  enum class Nulls { written, omitted };
+
+  explicit RowJson(std::vector<Column> columns, Nulls nulls = Nulls::written);
+  void append(std::string& out, std::span<const Cell> row) const;
+
+ private:
+  std::vector<Column> columns_;
+  std::vector<std::string> labels_;
+  Nulls nulls_;
+};
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/read/integer_cursor.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <cstdlib>
+#include <span>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "runtime/text/hex.hpp"
+#include "runtime/text/murmur.hpp"
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+/// MariaDB's InnoDB lists tables by their file names.
+std::string as_file_name(std::string_view name) {
+  std::string encoded;
+  for (const char c : name) encoded += std::isalnum(static_cast<unsigned char>(c)) || c == '_' ? std::string(1, c) : "@00" + runtime::to_hex(std::string(1, c));
+  return encoded;
+}
+
+class IntegerCursorReader {
+ public:
+  IntegerCursorReader(Scanner& scanner, const std::string& column, core::Intake& intake)
+      : scanner_(scanner), intake_(intake), name_(column), column_(quoted_name(column)), pushed_(intake.checkpoint()),
+        position_(NumberPosition::parse(pushed_).value_or(NumberPosition())) {}
+
+  Result<void> run() {
+    while (!intake_.stopping()) {
+      FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));  // one snapshot for the gaps and the new rows
+      FLEXI_TRY(scanner_.begin());
+      FLEXI_TRY(check_for_restart());
+      FLEXI_TRY(const bool has_more, read_page());
+      FLEXI_TRY(scanner_.end());
+      FLEXI_TRY(close_gaps());
+      intake_.report_connected();
+      push();
+      if (has_more) continue;
+      intake_.report_caught_up();
+      intake_.sleep(scanner_.options().poll);
+    }
+    return core::ok();
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::size_t kPageRows = 8'192, kMaxUnpushedBytes = 16 << 20, kMaxEmptyGaps = 1'000;
+  static constexpr std::size_t kGapsPerQuery = 100;  ///< MySQL is very slow with thousands of ranges
+  static constexpr std::chrono::seconds kGapLifetime{600}, kStorageCheckInterval{5};
+
+  void push() {
+    auto checkpoint = position_.str();
+    if (checkpoint != pushed_) intake_.push(checkpoint);
+    pushed_ = std::move(checkpoint);
+    unpushed_bytes_ = 0;
+  }
+
+  /// @param gaps their highest numbers
+  std::string within(std::span<const std::int64_t> gaps) const {
+    std::string sql = "false";
+    for (const auto to : gaps) sql += " OR " + column_ + " BETWEEN " + std::to_string(position_.gaps.at(to).from) + " AND " + std::to_string(to);
+    return sql;
+  }
+
+  /// @return those of the gaps that have a row, in ascending order
+  Result<std::vector<std::int64_t>> find_filled(std::span<const std::int64_t> gaps) {
+    std::vector<std::int64_t> filled;
+    while (!gaps.empty()) {
+      const auto part = gaps.first(std::min(gaps.size(), kGapsPerQuery));
+      FLEXI_TRY(const auto first, scanner_.query("SELECT " + column_ + " FROM " + scanner_.from() + " WHERE " + within(part) + " ORDER BY 1 LIMIT " +
+                                                 std::to_string(kGapsPerQuery)));
+      auto checked = part.begin();
+      for (const auto& row : first) {
+        checked = std::lower_bound(checked, part.end() - 1, std::strtoll(row[0].c_str(), nullptr, 10));
+        if (filled.empty() || filled.back() != *checked) filled.push_back(*checked);
+      }
+      gaps = gaps.subspan(first.size() < kGapsPerQuery ? part.size() : static_cast<std::size_t>(checked - part.begin()) + 1);
+    }
+    return filled;
+  }
+
+  /// @return whether there may be more rows
+  Result<bool> read_page() {
+    std::vector<std::int64_t> gaps;
+    for (const auto& entry : position_.gaps) gaps.push_back(entry.first);
+    FLEXI_TRY(gaps, find_filled(gaps));
+    const bool has_more_gaps = gaps.size() > kGapsPerQuery;
+    // Reading the last row again shows whether its number is repeated.
+    const auto condition = has_more_gaps ? within(std::span(gaps).first(kGapsPerQuery))
+                                         : column_ + " >= " + std::to_string(position_.last) + " OR " + column_ + " IS NULL OR " + within(gaps);
+    const auto partition = "rows " + std::to_string(position_.restarts);
+    std::size_t count = 0;
+    std::optional<std::int64_t> previous;
+    std::string problem;
+    FLEXI_TRY(scanner_.scan(condition, {column_}, kPageRows, [&] {
+      ++count;
+      if (!problem.empty()) return;
+      const auto text = scanner_.row().back().value_or("NULL");
+      std::int64_t number = 0;
+      if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc() || number == NumberPosition().last) problem = text;
+      else if (std::exchange(previous, number) == number) problem = std::string(text) + " in several rows";
+      else if (position_.take(number)) add_row(partition, number);
+    }));
+    if (problem.empty()) return has_more_gaps || count == kPageRows;
+    push();
+    return core::invalid_argument(scanner_.name() + ": the cursor " + column_ + " is " + problem +
+                                  ": name a unique column of signed 64-bit numbers, or add ?cursor=none");
+  }
+
+  void add_row(const std::string& partition, std::int64_t number) {
+    if (number == position_.last) position_.last_hash = scanner_.row_hash();
+    for (const auto& cell : scanner_.row()) unpushed_bytes_ += cell.value_or("").size();
+    const bool has_room = scanner_.add_row(intake_, partition, static_cast<std::uint64_t>(number));
+    // push() can block, and the transaction would hold up ALTER TABLE meanwhile.
+    if (!has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes)) push();
+  }
+
+  Result<void> close_gaps() {
+    std::vector<std::int64_t> closing;
+    for (const auto& [to, gap] : position_.gaps) {
+      if (position_.gaps.size() - closing.size() <= kMaxEmptyGaps && Clock::now() - gap.found_at < kGapLifetime) break;
+      closing.push_back(to);
+    }
+    if (closing.empty()) return core::ok();
+    FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"));
+    FLEXI_TRY(const auto filled, find_filled(closing));
+    for (const auto to : closing)
+      if (!std::ranges::binary_search(filled, to)) position_.gaps.erase(to);
+    return core::ok();
+  }
+
+  /// TRUNCATE changes it, but so does OPTIMIZE. Empty: the user lacks the PROCESS privilege.
+  Result<std::string> innodb_id() {
+    const auto &database = scanner_.options().address.login.database, &table = scanner_.table().name;
+    const auto found = scanner_.query(std::string("SELECT min(table_id) FROM information_schema.") +
+                                      (scanner_.is_mariadb() ? "innodb_sys_tables" : "innodb_tables") + " WHERE substring_index(name, '#', 1) IN (" +
+                                      literal(database + "/" + table) + ", " + literal(as_file_name(database) + "/" + as_file_name(table)) + ")");
+    if (!found && found.error().kind != core::ErrorKind::permission_denied) return found.error();
+    return found ? found.value().at(0)[0] : "";
+  }
+
+  /// The numbers have begun again if the counter is behind, or if a new table of the same columns has another row under the last number.
+  Result<void> check_for_restart() {
+    const auto& table = scanner_.table();
+    std::uint64_t hash = 0;
+    FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.last), {column_}, 1, [&] { hash = scanner_.row_hash(); }));
+    const bool has_changed = std::exchange(position_.last_hash, hash) != hash;
+    FLEXI_TRY(const auto status, scanner_.query("SELECT max(auto_increment), max(create_time) FROM information_schema.tables WHERE table_schema = DATABASE() "
+                                                "AND table_name = " +
+                                                literal(table.name)));
+    const auto next = std::strtoll(status.at(0)[0].c_str(), nullptr, 10);
+    const bool is_behind = hash == 0 && table.find(name_) && table.find(name_)->is_auto_increment && next > 0 && next <= position_.last;
+    if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval) return core::ok();
+    const bool is_first = !std::exchange(checked_at_, Clock::now());
+    FLEXI_TRY(const auto id, innodb_id());
+    const auto columns = runtime::murmur64(table.schema().str()), storage = runtime::murmur64(status.at(0)[1] + " " + id);
+    const bool is_altered = std::exchange(position_.columns, columns) != columns, is_rebuilt = std::exchange(position_.storage, storage) != storage;
+    if (!position_.has_rows()) return core::ok();
+    if (is_behind || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
+      position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
+      intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
+    } else if (has_changed && (is_rebuilt || (is_first && id.empty() && hash != 0))) {
+      intake_.report_notice("warning: " + scanner_.name() + ": row " + std::to_string(position_.last) +
+                            " has changed, and reading continues after it. If the table was emptied and filled again, use copy --restart or reset the source");
+    }
+    return core::ok();
+  }
+
+  Scanner& scanner_;
+  core::Intake& intake_;
+  const std::string name_, column_;
+  std::string pushed_;
+  NumberPosition position_;
+  std::optional<Clock::time_point> checked_at_;
+  std::size_t unpushed_bytes_ = 0;
+};
+
+}  // namespace
+
+bool NumberPosition::take(std::int64_t number) {
+  if (number > last) {
+    if (number - 1 > last) gaps[number - 1] = {.from = last + 1};
+    last = number;
+    return true;
+  }
+  const auto found = gaps.lower_bound(number);
+  if (found == gaps.end() || found->second.from > number) return false;
+  if (found->second.from < number) gaps[number - 1] = found->second;
+  if (found->first == number) gaps.erase(found);
+  else found->second.from = number + 1;
+  return true;
+}
+
+std::string NumberPosition::str() const {
+  std::ostringstream text;
+  text << "number " << restarts << ' ' << last << ' ' << last_hash << ' ' << columns << ' ' << storage;
+  for (const auto& [to, gap] : gaps) text << ' ' << gap.from << ' ' << to;
+  return text.str();
+}
+
+std::optional<NumberPosition> NumberPosition::parse(const std::string& text) {
+  NumberPosition position;
+  std::istringstream in(text);
+  std::string tag;
+  in >> tag >> position.restarts >> position.last >> position.last_hash >> position.columns >> position.storage;
+  if (!in || tag != "number") return std::nullopt;
+  for (std::int64_t from = 0, to = 0; in >> from >> to;) position.gaps[to] = {.from = from};
+  return position;
+}
+
+Result<void> follow_integer_cursor(Scanner& scanner, const std::string& column, core::Intake& intake) {
+  return IntegerCursorReader(scanner, column, intake).run();
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/read/scanner.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/bytes.hpp"
+#include "drivers/wire/content.hpp"
+#include "runtime/text/murmur.hpp"
+#include "tables/parsed_schemas.hpp"
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+/// The servers use no index for a comparison of tuples.
+std::string condition_after(std::span<const std::string> order, std::span<const std::string> last, bool is_complete) {
+  if (last.size() == 1) return order[0] + (is_complete ? " > " : " >= ") + last[0];
+  return "(" + order[0] + " > " + last[0] + " OR " + order[0] + " = " + last[0] + " AND " + condition_after(order.subspan(1), last.subspan(1), is_complete) +
+         ")";
+}
+
+}  // namespace
+
+Result<void> Scanner::connect(std::function<bool()> interrupted) {
+  interrupted_ = std::move(interrupted);
+  FLEXI_TRY(connection_, run(options_.address.connect(interrupted_)));
+  // Without a LIMIT, a derived table loses its order. A second one is a syntax error.
+  const auto limited = options_.query + "\nLIMIT 18446744073709551614";
+  const bool adds_limit = !options_.query.empty() && (options_.cursor.empty() || options_.cursor == "none") && connection_->columns_of(limited);
+  from_ = options_.query.empty() ? quoted_name(options_.address.table) : "(" + (adds_limit ? limited : options_.query) + "\n) AS t";
+  FLEXI_TRY(run(connection_->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ ONLY")));
+  // MySQL sorts whole JSON values, and allocates the buffer as needed.
+  const std::string limits =
+      is_mariadb() ? "max_statement_time = 0" : "max_execution_time = 0, information_schema_stats_expiry = 0, sort_buffer_size = 134217728";
+  return run(connection_->execute("SET max_sort_length = 12288, group_concat_max_len = 1073741824, " + limits));
+}
+
+Result<Table> Scanner::describe() {
+  if (options_.query.empty()) {
+    auto found = connection_->execute("SELECT 1 FROM " + from_ + " LIMIT 0");
+    if (!found && found.error().kind == core::ErrorKind::not_found) found.error().message += suggest_table(*connection_, options_.address.table);
+    FLEXI_TRY(found);
+    return describe_table(*connection_, options_.address.table);
+  }
+  auto columns = connection_->columns_of(options_.query);
+  if (!columns && connection_->is_broken()) return columns.error();
+  if (!columns || columns.value().empty())
+    return core::invalid_argument((columns ? "it has no columns" : columns.error().message) + " (query must be one SELECT; write & as %26, and % as %25)");
+  Table table;
+  for (auto& [name, type] : columns.value()) {
+    if (table.find(name)) return core::invalid_argument("the query has two columns named " + quoted_name(name) + ": rename one with AS");
+    table.columns.push_back(Column::of(name, type));
+  }
+  return table;
+}
+
+Result<void> Scanner::begin() {
+  FLEXI_TRY(run(connection_->execute("BEGIN")));
+  FLEXI_TRY(table_, run(describe()));
+  options_.zero_dates.apply(table_);
+  format_ = RowJson(table_.columns);
+  schema_.clear();
+  if (options_.payload.empty()) return core::ok();
+  payload_ = table_.find(options_.payload);
+  if (!payload_) return core::invalid_argument(name() + ": the option payload names the column " + quoted_name(options_.payload) + ", which is missing");
+  return core::ok();
+}
+
+Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) {
+  std::string ordered;
+  for (const auto& each : order) ordered += ", " + each;
+  auto sql = "SELECT " + select_list(table_.columns) + ordered + " FROM " + from_ + " WHERE " + condition;
+  if (!order.empty()) sql += " ORDER BY" + ordered.substr(1);
+  if (limit > 0) sql += " LIMIT " + std::to_string(limit);
+  const auto is_plain = [](const Column& column) { return select_expression(column) == quoted_name(column.name); };
+  if (!options_.query.empty() && order.empty() && std::ranges::all_of(table_.columns, is_plain)) sql = options_.query;
+  const auto handle = [&](std::span<const Cell> row) {
+    if (row.size() != table_.columns.size() + order.size() || interrupted_()) return false;
+    row_ = row;
+    on_row();
+    return true;
+  };
+  FLEXI_TRY(run(connection_->stream(sql, handle, kSilence)));
+  if (connection_->is_broken()) return core::unavailable(name() + ": reading was interrupted");
+  return core::ok();
+}
+
+Result<void> Scanner::resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) {
+  if (!position.last.empty()) condition += " AND " + condition_after(order, position.last, position.is_complete);
+  std::vector<Column> types(order.size());
+  for (std::size_t i = 0; i < order.size(); ++i)
+    for (const auto& column : table_.columns)
+      if (quoted_name(column.name) == order[i]) types[i] = column;
+  std::vector<std::string> current(order.size());
+  std::uint64_t equal_rows = 0;
+  return scan(condition, order, 0, [&] {
+    for (std::size_t i = 0; i < order.size(); ++i) current[i] = cell_literal(types[i], row_[table_.columns.size() + i].value_or(""));
+    if (position.advance(equal_rows, current)) on_row();
+  });
+}
+
+std::uint64_t Scanner::row_hash() const {
+  std::string encoded;
+  for (const auto& cell : row_.first(table_.columns.size())) {
+    core::append_varint(encoded, cell ? cell->size() + 1 : 0);
+    encoded += cell.value_or("");
+  }
+  return runtime::murmur64(encoded);
+}
+
+void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
+  if (!add_row(intake, "scan", ++position.rows)) intake.push(position.str());
+}
+
+bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence) {
+  const auto dedup_key = intake.needs_dedup_keys() ? std::string(partition) + " " + std::to_string(sequence) : "";
+  core::Origin origin{.partition = partition, .sequence = sequence, .dedup_key = dedup_key};
+  if (payload_) return add_payload(intake, origin);
+  json_.clear();
+  format_.append(json_, row_);
+  origin.schema = schema_of_row();
+  return intake.add({.value = json_}, origin);
+}
+
+bool Scanner::add_payload(core::Intake& intake, const core::Origin& origin) {
+  const auto cell = row_[static_cast<std::size_t>(payload_ - table_.columns.data())];
+  if (!cell || payload_->family == Family::bytes || cell->find("$message") == cell->npos) return intake.add({.value = cell}, origin);
+  const auto content = drivers::wire::content_of(core::Json{std::string(*cell)});
+  std::string headers;
+  return intake.add(content ? drivers::wire::view_of(content.value(), headers) : core::Record{.value = cell}, origin);
+}
+
+std::string_view Scanner::schema_of_row() {
+  std::vector<tables::NativeObject> nulls;
+  for (std::size_t i = 0; i < table_.columns.size(); ++i)
+    if (table_.columns[i].family == Family::json && runtime::trimmed(row_[i].value_or("")) == "null")
+      nulls.push_back({.kind = std::string(tables::kJsonNullKind), .name = table_.columns[i].name, .definition = {}});
+  if (!schema_.empty() && nulls == json_nulls_) return schema_;
+  auto schema = table_.schema();
+  schema.objects = json_nulls_ = std::move(nulls);
+  return schema_ = schema.str();
+}
+
+Scanner::Order Scanner::key_order() const {
+  Order order;
+  if (!table_.is_unique(table_.key)) return order;
+  for (const auto& name : table_.key) {
+    const auto& column = *table_.find(name);
+    if (column.data_type == "enum" || column.data_type == "set" || select_expression(column) != quoted_name(column.name)) return {};
+    order.push_back(quoted_name(column.name));
+  }
+  return order;
+}
+
+std::string Scanner::order_identity() const {
+  const bool has_key = !key_order().empty();
+  auto identity = quoted_names(table_.key);
+  for (const auto& column : table_.schema().columns)
+    if (!has_key || std::ranges::count(table_.key, column.name) > 0) identity += " " + column.native_type;
+  return identity;
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "connectors/mysql/json_values.hpp"
+#include "connectors/mysql/options.hpp"
+#include "tables/row_scan.hpp"
+
+namespace flexi::connectors::mysql {
+
+/// Streams the rows of a table, view or query in a read-only session. ScanPosition::last holds SQL literals.
+/// Lifetime/threads: one thread; the options outlive it. It is unusable after an error
+class Scanner final : public tables::RowScan {
+ public:
+  /// A sort or a query can take this long before its first row.
+  static constexpr std::chrono::minutes kSilence{30};
+
+  explicit Scanner(const ReadOptions& options) : options_(options) {}
+
+  core::Result<void> connect(std::function<bool()> interrupted);
+  /// Starts a transaction, in which the table cannot be altered, and describes the rows.
+  core::Result<void> begin();
+  core::Result<void> end() { return run(connection_->execute("COMMIT")); }
+  core::Result<drivers::mysql::Rows> query(const std::string& sql) { return run(connection_->query(sql, kSilence)); }
+
+  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) override;
+  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) override;
+  std::uint64_t row_hash() const override;
+  void add_row(core::Intake& intake, tables::ScanPosition& position) override;
+  /// During `on_row`: the columns, and then the order's values.
+  std::span<const Cell> row() const { return row_; }
+  /// As Intake::add().
+  bool add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence);
+
+  const ReadOptions& options() const { return options_; }
+  const std::string& name() const { return options_.address.name; }
+  bool is_mariadb() const { return connection_->is_mariadb(); }
+  const Table& table() const { return table_; }
+  const std::string& from() const { return from_; }
+  /// Empty: there is no key that sorts as it compares.
+  Order key_order() const;
+  /// The names and types of the key's columns, or without key_order() of all.
+  std::string order_identity() const;
+
+ private:
+  template <class T>
+  core::Result<T> run(core::Result<T> result) const {
+    return options_.address.named(std::move(result));
+  }
+  core::Result<Table> describe();
+  std::string_view schema_of_row();
+  bool add_payload(core::Intake& intake, const core::Origin& origin);
+
+  const ReadOptions& options_;
+  std::function<bool()> interrupted_;
+  std::unique_ptr<Connection> connection_;
+  Table table_;
+  const Column* payload_ = nullptr;
+  RowJson format_{{}};
+  std::span<const Cell> row_;
+  std::vector<tables::NativeObject> json_nulls_;  ///< those in `schema_`
+  std::string from_, schema_, json_;
+};
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/write/exact_values.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+#include <iterator>
+#include <limits>
+#include <optional>
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+template <class Number>
+bool parse_whole_text(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+template <class... Arguments>
+std::string printed_real(Arguments... arguments) {
+  char buffer[400];
+  return {buffer, std::to_chars(buffer, std::end(buffer), arguments...).ptr};
+}
+
+/// "-0.0190e5" → "19"
+std::string significand_of(std::string_view number) {
+  std::string digits;
+  for (const char c : number.substr(0, number.find_first_of("eE")))
+    if (c > '0' || (c == '0' && !digits.empty())) digits += c;
+  return digits.substr(0, digits.find_last_not_of('0') + 1);
+}
+
+template <class Real>
+bool gives_back_digits(Real stored, std::string_view number) {
+  constexpr std::size_t kMaxDigits = 300;
+  if (number.size() <= std::numeric_limits<Real>::digits10 && std::isnormal(stored)) return true;
+  const auto digits = significand_of(number);
+  if (digits == significand_of(printed_real(stored, std::chars_format::scientific))) return true;
+  return digits.size() <= kMaxDigits && digits == significand_of(printed_real(stored, std::chars_format::scientific, static_cast<int>(digits.size()) - 1));
+}
+
+template <class Real>
+Result<void> append_real_literal(std::string& sql, std::string_view number, const Column& column, bool may_round) {
+  Real stored = 0;
+  if (!parse_whole_text(number, stored)) return core::invalid_argument("is out of range for " + column.declared);
+  // The server's own rounding for DOUBLE(M,D) can be off by the last bit.
+  Real scaled = stored;
+  if (column.length > 0) parse_whole_text(printed_real(stored, std::chars_format::fixed, static_cast<int>(column.scale)), scaled);
+  const bool fits_scale = std::abs(scaled - stored) <= std::numeric_limits<double>::epsilon() * std::max<double>(std::abs(stored), 1);
+  if (!may_round && (!fits_scale || !gives_back_digits(stored, number))) return would_be_rounded(column);
+  sql += printed_real(static_cast<double>(stored), std::chars_format::scientific);
+  return core::ok();
+}
+
+/// Removes a prefix of this form, in which 0 stands for any digit, and returns it. Empty: there is none.
+std::string_view take_like(std::string_view& text, std::string_view form) {
+  const auto head = text.substr(0, form.size());
+  if (!std::ranges::equal(head, form, [](char c, char wanted) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; })) return {};
+  text.remove_prefix(head.size());
+  return head;
+}
+
+int value_of_digits(std::string_view digits) {
+  int value = 0;
+  for (const char c : digits) value = c == ':' ? value : 10 * value + c - '0';
+  return value;
+}
+
+struct TimeParts {
+  std::string_view date{}, hour = "00", minute = ":00", second = ":00", fraction{};
+  bool is_negative = false;
+  int zone_minutes = 0;
+
+  bool take_clock(std::string_view& text) {
+    for (const auto* form : {"000", "00", "0"})
+      if (hour = take_like(text, form); !hour.empty()) break;
+    minute = take_like(text, ":00");
+    second = take_like(text, ":00");
+    if (second.empty()) second = ":00";
+    else if (!take_like(text, ".").empty()) fraction = text.substr(0, text.find_first_not_of("0123456789"));
+    text.remove_prefix(fraction.size());
+    fraction = fraction.substr(0, fraction.find_last_not_of('0') + 1);
+    return !hour.empty() && !minute.empty() && value_of_digits(minute) < 60 && value_of_digits(second) < 60;
+  }
+
+  bool parse(std::string_view text, bool has_date) {
+    if (!has_date) {
+      is_negative = !take_like(text, "-").empty();
+      return take_clock(text) && text.empty();
+    }
+    date = take_like(text, "0000-00-00");
+    if (date.empty() || text.empty()) return !date.empty();
+    if ((take_like(text, "T").empty() && take_like(text, " ").empty()) || !take_clock(text) || value_of_digits(hour) > 23) return false;
+    if (text.empty() || text == "Z") return true;
+    const int sign = text.front() == '-' ? -1 : 1;
+    const auto zone_hours = take_like(text, sign < 0 ? "-00" : "+00");
+    if (zone_hours.empty()) return false;
+    zone_minutes = sign * (60 * value_of_digits(zone_hours.substr(1)) + value_of_digits(take_like(text, text.starts_with(':') ? ":00" : "00")));
+    return text.empty();
+  }
+
+  /// Up to the minutes. Empty: the date does not exist.
+  std::string in_utc() const {
+    const auto day = std::chrono::year(value_of_digits(date.substr(0, 4))) / value_of_digits(date.substr(5, 2)) / value_of_digits(date.substr(8));
+    if (!day.ok()) return {};
+    const std::time_t seconds =
+        ((std::chrono::sys_days(day).time_since_epoch().count() * 24 + value_of_digits(hour)) * 60 + value_of_digits(minute) - zone_minutes) * 60;
+    std::tm utc{};
+    ::gmtime_r(&seconds, &utc);
+    char text[64];
+    std::snprintf(text, sizeof text, "%04d-%02d-%02d %02d:%02d", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min);
+    return text;
+  }
+};
+
+}  // namespace
+
+core::Error would_be_rounded(const Column& column) {
+  return core::conflict("would be rounded or shortened in a column of type " + column.declared + ": change the type, or add ?round=yes");
+}
+
+std::string without_exponent(std::string_view number) {
+  constexpr long kMaxExponent = 400;
+  const auto mark = std::min(number.find('e'), number.find('E'));
+  if (mark == number.npos) return std::string(number);
+  const auto exponent = std::strtol(std::string(number.substr(mark + 1)).c_str(), nullptr, 10);
+  if (exponent < -kMaxExponent || exponent > kMaxExponent) return {};
+  const std::string sign = number.starts_with('-') ? "-" : "";
+  std::string digits(number.substr(sign.size(), mark - sign.size()));
+  const auto point = static_cast<long>(std::min(digits.find('.'), digits.size())) + exponent;
+  std::erase(digits, '.');
+  if (point <= 0) return sign + "0." + std::string(static_cast<std::size_t>(-point), '0') + digits;
+  if (point < std::ssize(digits)) digits.insert(static_cast<std::size_t>(point), ".");
+  else digits.resize(static_cast<std::size_t>(point), '0');
+  return sign + digits;
+}
+
+Result<void> append_number(std::string& sql, std::string_view number, const Column& column, bool may_round) {
+  if (column.family == Family::float32) return append_real_literal<float>(sql, number, column, may_round);
+  if (column.family == Family::float64) return append_real_literal<double>(sql, number, column, may_round);
+  constexpr std::size_t kMaxWholeDigits = 66;
+  const auto plain = without_exponent(number);  // with one, the server would read it as a double
+  const auto point = std::min(plain.find('.'), plain.size());
+  const auto scale = point == plain.size() ? 0 : plain.find_last_not_of('0') - point;
+  // YEAR would take 26 for 2026, and BIT(64) would take -1 for its largest value.
+  const bool is_misread = column.family == Family::bit ? plain.starts_with('-') : point < 4 && column.data_type == "year" && plain != "0";
+  if (plain.empty() || point > kMaxWholeDigits || is_misread) return core::invalid_argument("is out of range for " + column.declared);
+  if (scale <= column.scale) sql.append(plain, 0, scale == 0 ? point : point + 1 + scale);
+  else if (may_round) sql += "round(" + plain.substr(0, point + column.scale + 2) + ", " + std::to_string(column.scale) + ")";
+  else return would_be_rounded(column);
+  return core::ok();
+}
+
+Result<void> append_time(std::string& sql, std::string_view text, const Column& column, bool may_round) {
+  TimeParts time;
+  const bool has_date = column.family != Family::time;
+  if (!time.parse(text, has_date)) return core::invalid_argument(has_date ? "is not a date or time like 2026-04-03 17:30:00" : "is not a time like 17:30:00");
+  const bool loses_clock = column.family == Family::date && value_of_digits(time.hour) + value_of_digits(time.minute) + value_of_digits(time.second) > 0;
+  if (!may_round && (loses_clock || time.fraction.size() > column.length)) return would_be_rounded(column);
+  sql += '\'';
+  if (column.family == Family::date) {
+    sql += time.date;
+  } else if (time.zone_minutes == 0) {
+    sql.append(time.date).append(has_date ? " " : time.is_negative ? "-" : "").append(time.hour).append(time.minute).append(time.second);
+  } else {
+    const auto utc = time.in_utc();
+    if (utc.empty()) return core::invalid_argument("is not a valid date");
+    sql.append(utc).append(time.second);
+  }
+  if (const auto fraction = time.fraction.substr(0, column.length); !fraction.empty()) sql.append(".").append(fraction);
+  sql += '\'';
+  return core::ok();
+}
+
+bool fits_binary_json(std::string_view json) {
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    const char c = json[i];
+    if (c == '\\') ++i;
+    is_in_string ^= c == '"';
+    if (is_in_string || (c != '-' && (c < '0' || c > '9'))) continue;
+    const auto number = json.substr(i, json.find_first_not_of("+-.0123456789eE", i) - i);
+    i += number.size() - 1;
+    std::int64_t negative = 0;
+    std::uint64_t positive = 0;
+    double real = 0;
+    if (parse_whole_text(number, negative) || parse_whole_text(number, positive)) continue;
+    if (!parse_whole_text(number, real) || significand_of(number) != significand_of(printed_real(real, std::chars_format::scientific))) return false;
+  }
+  return true;
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/changes/sequences.hpp"
+
+#include "connectors/postgres/definition.hpp"
+
+namespace flexi::connectors::postgres {
+
+namespace {
+
+constexpr std::size_t kSequencesPerQuery = 100;
+
+const std::string kSelectSequences = R"(
+SELECT nspname::text, relname::text, c.oid::regclass::text, 'AS ' || seqtypid::regtype || ' ' || )" +
+                                     std::string(kSequenceOptions) + R"(,
+       CASE WHEN deptype = 'i' THEN format('pg_get_serial_sequence(%L, %L)', refobjid::regclass, attname) END, refobjid IS NULL,
+       refobjid = ANY($1::text[]::oid[]) OR c.oid IN (
+         SELECT u.refobjid FROM pg_attrdef d JOIN pg_depend u ON u.classid = d.tableoid AND u.objid = d.oid WHERE adrelid = ANY($1::text[]::oid[])),
+       has_sequence_privilege(seqrelid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE'), quote_ident(current_user)
+FROM pg_sequence s JOIN pg_class c ON c.oid = seqrelid JOIN pg_namespace n ON n.oid = relnamespace
+LEFT JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('a', 'i', 'e')
+LEFT JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid WHERE relpersistence <> 't' ORDER BY c.oid)";
+
+}  // namespace
+
+core::Result<std::vector<tables::NativeObject>> read_sequences(Capture& capture) {
+  FLEXI_TRY(const auto rows, capture.catalog.ask(kSelectSequences, {oid_array(capture.tables)}));
+  std::vector<tables::NativeObject> objects;
+  std::vector<std::string> queries;
+  std::size_t readable = 0;
+  for (int row = 0; row < rows.size(); ++row) {
+    if (rows.integer(row, 6) == 0 && (rows.integer(row, 5) == 0 || !capture.selection.contains(rows.text(row, 0), rows.text(row, 1)))) continue;
+    const std::string name(rows.text(row, 2)), schema = pg::quoted_name(rows.text(row, 0));
+    const bool is_identity = !rows.is_null(row, 4);
+    if (!is_identity) {
+      objects.push_back({.kind = "schema", .name = schema, .definition = "CREATE SCHEMA " + schema});
+      objects.push_back({.kind = "sequence", .name = name, .definition = std::string(rows.text(row, 3))});
+    }
+    if (rows.integer(row, 7) == 0) {
+      objects.push_back({.kind = "unreadable", .name = name, .definition = "GRANT SELECT ON " + name + " TO " + std::string(rows.text(row, 8))});
+      continue;
+    }
+    auto& query = readable++ % kSequencesPerQuery == 0 ? queries.emplace_back() : queries.back().append(" UNION ALL ");
+    query += "SELECT " + quoted_literal(is_identity ? std::string(rows.text(row, 4)) : quoted_literal(name)) + ", last_value || ', ' || is_called FROM " + name;
+  }
+  for (const auto& query : queries) {
+    FLEXI_TRY(const auto values, capture.catalog.ask(query));
+    for (int row = 0; row < values.size(); ++row)
+      objects.push_back({.kind = "value", .name = std::string(values.text(row, 0)), .definition = std::string(values.text(row, 1))});
+  }
+  return objects;
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/changes/table_choice.hpp"
+
+#include <algorithm>
+
+#include "connectors/postgres/suggestions.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+// By oid, so that a table which has given up its name comes before its successor.
+constexpr const char* kSelectCandidates = R"(
+SELECT c.oid::bigint, nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog', 'information_schema')
+AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
+AND (NOT EXISTS (SELECT FROM pg_publication WHERE pubname = $1::text) OR c.oid IN (
+  SELECT coalesce(pg_partition_root(t), t) FROM pg_publication_tables, to_regclass(format('%I.%I', schemaname, tablename)) t WHERE pubname = $1::text))
+ORDER BY c.oid)";
+
+constexpr const char* kSelectNotCopied = R"(
+SELECT kind || ': ' || array_to_string((array_agg(DISTINCT name))[:20], ', ') || coalesce(' and ' || nullif(greatest(count(DISTINCT name) - 20, 0), 0) || ' more', '') FROM (
+  SELECT CASE relkind WHEN 'v' THEN 'views' WHEN 'm' THEN 'materialized views' ELSE 'foreign tables' END, oid::regclass::text, tableoid, oid
+  FROM pg_class WHERE relkind IN ('v', 'm', 'f') UNION ALL
+  SELECT 'functions', proname::text, tableoid, oid FROM pg_proc UNION ALL
+  SELECT 'triggers', tgname::text, tableoid, oid FROM pg_trigger WHERE NOT tgisinternal UNION ALL
+  SELECT 'rules', rulename::text, tableoid, oid FROM pg_rewrite WHERE ev_type <> '1' UNION ALL
+  SELECT 'row security policies', polname::text, tableoid, oid FROM pg_policy UNION ALL
+  SELECT 'row-level security', oid::regclass::text, tableoid, oid FROM pg_class WHERE relrowsecurity UNION ALL
+  SELECT 'collations', collname::text, tableoid, oid FROM pg_collation UNION ALL
+  SELECT 'large objects', oid::text, tableoid, oid FROM pg_largeobject_metadata UNION ALL
+  SELECT 'indexes and constraints of single partitions', oid::regclass::text, tableoid, oid FROM pg_class c WHERE relispartition AND (
+    EXISTS (SELECT FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = c.oid AND NOT i.relispartition) OR
+    EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND coninhcount = 0))) o(kind, name, class, id)
+WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND objsubid = 0 AND deptype IN ('e', 'i')) GROUP BY kind ORDER BY kind)";
+
+/// A query of the table shows their rows, so they would be missed unnoticed.
+Result<void> check_children(Catalog& catalog, const CapturedTable& parent, const TableChoice& choice, const tables::Selection& selection) {
+  FLEXI_TRY(const auto children, catalog.ask("SELECT inhrelid::bigint, inhrelid::regclass::text, nspname::text, relname::text FROM pg_inherits "
+                                             "JOIN pg_class c ON c.oid = inhrelid JOIN pg_namespace n ON n.oid = relnamespace WHERE inhparent = $1::oid",
+                                             {pg::number(parent.oid)}));
+  for (int row = 0; row < children.size(); ++row) {
+    const auto schema = children.text(row, 2), name = children.text(row, 3);
+    if (selection.contains(schema, name) || selection.excludes(schema, name)) continue;
+    if (std::ranges::count(choice.tables, children.integer(row, 0), &CapturedTable::oid) == 0)
+      return core::invalid_argument(std::string(children.text(row, 1)) + " inherits from " + parent.quoted() + ", and has changes of its own: add it to changes");
+  }
+  return core::ok();
+}
+
+Result<void> add_matching_tables(Catalog& catalog, const TableChoice::Query& query, std::span<const CapturedTable> known, TableChoice& choice) {
+  std::set<std::int64_t> taken;
+  for (const auto& table : known.empty() ? choice.tables : known) taken.insert(table.oid);
+  FLEXI_TRY(const auto rows, catalog.ask(kSelectCandidates, {pg::text(query.publication)}));
+  for (int row = 0; row < rows.size(); ++row) {
+    const auto schema = rows.text(row, 1), name = rows.text(row, 2);
+    if (taken.contains(rows.integer(row, 0)) || !query.selection.contains(schema, name)) continue;
+    auto table = catalog.table(pg::quoted_name(schema) + "." + pg::quoted_name(name), query.needs_identity);
+    if (table && query.needs_ownership && !table.value().is_owned)
+      table = core::invalid_argument("the role must own " + table.value().quoted() + ", or be a member of its owner, to publish it");
+    if (table) choice.tables.push_back(std::move(table).value());
+    else if (table.error().kind == core::ErrorKind::invalid_argument)
+      choice.refusals.push_back({.table = tables::display_name(schema, name), .reason = table.error().message});
+    else if (table.error().kind != core::ErrorKind::not_found) return table.error();
+  }
+  return core::ok();
+}
+
+}  // namespace
+
+Result<TableChoice> TableChoice::of(Catalog& catalog, const Query& query, std::span<const CapturedTable> known) {
+  TableChoice choice;
+  for (const auto& name : query.selection.included()) {
+    if (!known.empty() || tables::Selection::is_pattern(name)) continue;
+    TableAddress address;
+    address.set_table(name);
+    auto found = catalog.table(address.table, query.needs_identity);
+    if (!found && found.error().kind == core::ErrorKind::not_found) found.error().message += suggest_table(catalog.connection(), address);
+    FLEXI_TRY(auto table, std::move(found));
+    if (std::ranges::count(choice.tables, table.oid, &CapturedTable::oid) == 0 && !query.selection.excludes(table.schema, table.name))
+      choice.tables.push_back(std::move(table));
+  }
+  FLEXI_TRY(query.selection.has_patterns() ? add_matching_tables(catalog, query, known, choice) : core::ok());
+  for (const auto& table : choice.tables) {
+    FLEXI_TRY(table.is_partitioned ? core::ok() : check_children(catalog, table, choice, query.selection));
+  }
+  if (known.empty() && choice.tables.empty() && choice.refusals.empty()) return core::not_found("no table matches (names are case-sensitive)");
+  return choice;
+}
+
+std::string TableChoice::problem() const {
+  std::string names, statements;
+  for (const auto& [table, reason] : refusals) {
+    const bool is_first = names.empty();
+    names.append(is_first ? "" : ",").append(table);
+    for (const std::string_view lead : {"run: ", "To fix it: "})
+      if (const auto at = reason.find(lead); at != reason.npos && !is_first) statements.append("; ").append(reason, at + lead.size());
+  }
+  return refusals.empty() ? "" : "not all tables can be read (to leave them out, add ?exclude=" + names + "). " + refusals.front().reason + statements;
+}
+
+Result<std::vector<std::string>> list_not_copied(Catalog& catalog) {
+  FLEXI_TRY(const auto rows, catalog.ask(kSelectNotCopied));
+  std::vector<std::string> lines;
+  for (int row = 0; row < rows.size(); ++row) lines.emplace_back(rows.text(row, 0));
+  lines.emplace_back("roles, owners, grants, comments and storage options");
+  return lines;
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/database_reader.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "connectors/postgres/changes/json_values.hpp"
+#include "connectors/postgres/column_types.hpp"
+#include "connectors/postgres/driver_options.hpp"
+#include "connectors/postgres/table.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_members.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::seconds kReaderQueryTimeout{30}, kReaderScanSilence{1800};
+
+// With row_security off, a query fails instead of leaving rows out.
+constexpr const char* kBeginReading =
+    "BEGIN READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = iso_8601; SET LOCAL extra_float_digits = 3;"
+    "SET LOCAL bytea_output = hex; SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '60s'; SET LOCAL jit = off";
+
+// A restored copy has the same system identifier, but not the same start time.
+constexpr const char* kSelectReaderIdentity =
+    "SELECT concat_ws(' ', 'postgresql', round(extract(epoch FROM pg_postmaster_start_time())::numeric, 6), current_setting('port'), current_database()),"
+    "CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn()::text END";
+
+constexpr const char* kSelectComparedTables = R"(
+SELECT format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema' AND CASE
+  WHEN $1::text <> '' THEN (nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1::text)
+  ELSE nspname || '.' || relname = ANY($2::text[]) OR (nspname = 'public' AND relname = ANY($2::text[])) OR (NOT relispartition
+       AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')) END)";
+
+// Before version 15, pg_publication_tables has neither rowfilter nor attnames.
+constexpr const char* kSelectComparedTable = R"(
+SELECT c.oid::bigint, nspname::text, relname::text, relkind = 'p', published ->> 'rowfilter', coalesce(published ->> 'attnames', 'null')
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN LATERAL (
+  SELECT to_jsonb(p) FROM pg_publication_tables p WHERE pubname = $2::text AND schemaname = nspname AND tablename = relname) p(published) ON true
+WHERE c.oid = to_regclass($1::text))";
+
+// Follows domains and arrays down to the base type.
+constexpr const char* kSelectComparedColumns = R"(
+WITH RECURSIVE resolved(number, type, is_array, depth) AS (
+  SELECT attnum, atttypid, false, 0 FROM pg_attribute
+  WHERE attrelid = $1::oid AND attnum > 0 AND NOT attisdropped AND ($2::text = 'null' OR $2::text::jsonb ? attname)
+  UNION ALL
+  SELECT number, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, is_array OR typtype <> 'd', depth + 1 FROM resolved JOIN pg_type t ON t.oid = type
+  WHERE typtype = 'd' OR (typoutput = 'array_out'::regproc AND typdelim = ','))
+SELECT DISTINCT ON (number) attname::text, type::bigint, is_array, format_type(atttypid, atttypmod), attgenerated <> '', (
+  SELECT array_position(indkey[0:indnkeyatts - 1], number) FROM pg_index WHERE indrelid = attrelid AND (indisreplident OR indisprimary)
+  ORDER BY indisreplident DESC LIMIT 1)
+FROM resolved JOIN pg_attribute ON attrelid = $1::oid AND attnum = number ORDER BY number, depth DESC)";
+
+// The counters show nothing while a mirror runs one long statement, or while its stream decodes a large transaction.
+constexpr const char* kSelectWriteMarker = R"(
+WITH RECURSIVE tree(id) AS (SELECT unnest($1::text[])::oid UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id)
+SELECT concat('rows ', sum(pg_stat_get_tuples_inserted(id) + pg_stat_get_tuples_updated(id) + pg_stat_get_tuples_deleted(id)), (
+  SELECT now() FROM pg_stat_activity a LEFT JOIN pg_stat_replication r USING (pid)
+  WHERE datname = current_database() AND a.application_name IN ('flexiconnect', current_setting('application_name'))
+    AND (backend_xid IS NOT NULL OR sent_lsn < $2::text::pg_lsn) LIMIT 1))
+FROM tree)";
+
+/// @return empty if a key cannot be written as a constant
+std::string key_condition(const tables::Schema& table, std::span<const std::string> keys) {
+  std::string names, rows;
+  for (const auto& name : table.key) names += (names.empty() ? "" : ", ") + pg::quoted_name(name);
+  runtime::JsonMembers parser;
+  for (const auto& key : keys) {
+    if (!parser.parse(key)) return {};
+    std::string row;
+    for (const auto& name : table.key) {
+      const auto* column = table.find(name);
+      const auto value = std::ranges::find(parser.members(), name, &runtime::JsonMember::name);
+      if (!column || column->is_array || column->type == tables::Type::json || value == parser.members().end() || !pg::is_text(value->text)) return {};
+      row += (row.empty() ? "" : ", ") + quoted_literal(value->text) + "::" + column->native_type;
+    }
+    rows += (rows.empty() ? "(" : ", (") + row + ")";
+  }
+  return rows.empty() ? "" : " AND (" + names + ") IN (VALUES " + rows + ")";
+}
+
+class DatabaseReader final : public tables::Database {
+ public:
+  DatabaseReader(TableAddress address, drivers::Endpoint endpoint) : address_(std::move(address)), endpoint_(std::move(endpoint)) {}
+
+  Result<std::string> identity() override {
+    FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
+    return std::string(rows.text(0, 0));
+  }
+
+  bool names_table() const override { return !address_.table.empty(); }
+
+  Result<std::vector<tables::Schema>> tables() override {
+    if (names_table()) {
+      FLEXI_TRY(auto table, describe(address_.table));
+      if (!table) return about(address_, core::not_found("there is no table " + address_.table));
+      return std::vector{std::move(*table)};
+    }
+    const auto named = runtime::parse_list(endpoint_.option("changes"));
+    FLEXI_TRY(const auto names, ask(kSelectComparedTables, {pg::text(endpoint_.option("publication")), pg::text_array(named)}));
+    std::vector<tables::Schema> found;
+    for (int row = 0; row < names.size(); ++row) {
+      FLEXI_TRY(auto table, describe(std::string(names.text(row, 0))));
+      if (table) found.push_back(std::move(*table));
+    }
+    return found;
+  }
+
+  Result<std::optional<tables::Schema>> mirror_of(const tables::Schema& source) override {
+    if (names_table()) return describe(address_.table);
+    const auto schema = source.schema.empty() ? "public" : source.schema;
+    const bool uses_search_path = schema == "public" && !runtime::parse_switch(endpoint_.option("create")).value_or(false);
+    return describe((uses_search_path ? "" : pg::quoted_name(schema) + ".") + pg::quoted_name(source.table));
+  }
+
+  Result<void> read(const tables::Schema& table, std::span<const std::string> keys, const RowHandler& handle) override {
+    const auto condition = key_condition(table, keys);
+    bool has_rows = false;
+    auto scanned = scan(table, condition, [&](std::string_view row) {
+      has_rows = true;
+      return handle(row);
+    });
+    // A key from the other side may not be a value of this column.
+    return scanned || has_rows || condition.empty() ? std::move(scanned) : scan(table, "", handle);
+  }
+
+  Result<std::string> write_marker() override {
+    if (first_lsn_.empty()) {
+      FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
+      first_lsn_ = rows.text(0, 1);
+    }
+    FLEXI_TRY(const auto rows, ask(kSelectWriteMarker, {pg::text_array({scanned_oids_.begin(), scanned_oids_.end()}), pg::text(first_lsn_)}));
+    return std::string(rows.text(0, 0));
+  }
+
+ private:
+  struct Relation {
+    std::string oid, from_clause;
+    std::map<std::string, ValueType> types{};
+  };
+
+  /// A failure closes the connection, and with it the transaction.
+  Result<void> in_transaction(const std::function<Result<void>()>& work) {
+    const auto done = [&]() -> Result<void> {
+      if (!connection_ || !connection_->is_alive()) {
+        FLEXI_TRY(connection_, connect(address_, [this] { return is_abandoned_; }));
+      }
+      FLEXI_TRY(connection_->run(kBeginReading, kReaderQueryTimeout));
+      FLEXI_TRY(work());
+      FLEXI_TRY(connection_->run("COMMIT", kReaderQueryTimeout));
+      return core::ok();
+    }();
+    if (!done) connection_.reset();
+    if (std::exchange(is_abandoned_, false) || done) return core::ok();
+    const auto& error = done.error();
+    if (error.message.starts_with(address_.name)) return core::unavailable(error.message, error.detail);
+    if (!error.detail.starts_with("PostgreSQL ")) return about(address_, core::unavailable(error.message, error.detail));
+    const bool is_denied = error.detail.starts_with("PostgreSQL 42501");
+    return about(address_, core::unavailable(error.detail + (is_denied ? ". The role needs SELECT, and BYPASSRLS for row-level security" : "")));
+  }
+
+  Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values) {
+    pg::Rows rows;
+    const auto query = [&]() -> Result<void> {
+      FLEXI_TRY(rows, connection_->ask(sql, values, kReaderQueryTimeout));
+      return core::ok();
+    };
+    FLEXI_TRY(in_transaction(query));
+    return rows;
+  }
+
+  Result<std::optional<tables::Schema>> describe(const std::string& quoted) {
+    FLEXI_TRY(const auto found, ask(kSelectComparedTable, {pg::text(quoted), pg::text(endpoint_.option("publication"))}));
+    if (found.size() == 0) return std::optional<tables::Schema>();
+    const auto cell = [&found](int column) { return std::string(found.text(0, column)); };
+    tables::Schema table{.engine = "postgresql", .schema = cell(1), .table = cell(2), .document = endpoint_.option("document")};
+    auto& relation = relations_[{table.schema, table.table}];
+    relation.oid = std::to_string(found.integer(0, 0));
+    relation.from_clause = (found.integer(0, 3) != 0 ? " FROM " : " FROM ONLY ") + pg::quoted_name(table.schema) + "." + pg::quoted_name(table.table) +
+                           " WHERE (" + (found.is_null(0, 4) ? "true" : cell(4)) + ")";
+    FLEXI_TRY(const auto columns, ask(kSelectComparedColumns, {pg::number(found.integer(0, 0)), pg::text(cell(5))}));
+    std::map<std::int64_t, std::string> key;
+    for (int row = 0; row < columns.size(); ++row) {
+      const auto type = static_cast<std::uint32_t>(columns.integer(row, 1));
+      const auto& column = table.columns.emplace_back(tables::Column{
+          .name = std::string(columns.text(row, 0)),
+          .type = common_type(type),
+          .is_array = columns.integer(row, 2) != 0,
+          .native_type = std::string(columns.text(row, 3)),
+          .generated = columns.integer(row, 4) != 0 ? "GENERATED" : ""});
+      relation.types[column.name] = {.kind = ValueType::kind_of(type), .is_array = column.is_array};
+      if (!columns.is_null(row, 5)) key[columns.integer(row, 5)] = column.name;
+    }
+    for (const auto& [place, name] : key) table.key.push_back(name);
+    return std::optional(std::move(table));
+  }
+
+  Result<void> scan(const tables::Schema& table, const std::string& condition, const RowHandler& handle) {
+    const auto& relation = relations_.at({table.schema, table.table});
+    scanned_oids_.insert(relation.oid);
+    std::string list, buffer, row;
+    std::vector<std::pair<std::string, ValueType>> fields;
+    for (const auto& column : table.columns) {
+      list += (list.empty() ? "" : ", ") + pg::quoted_name(column.name);
+      fields.emplace_back(runtime::JsonWriter().value(column.name).take() + ":", relation.types.at(column.name));
+    }
+    Tuple cells;
+    const auto on_line = [&](std::string_view line) {
+      if (is_abandoned_) return;
+      split_copy_line(line, cells, buffer);
+      row = "{";
+      for (std::size_t i = 0; i < std::min(fields.size(), cells.size()); ++i)
+        if (cells[i].kind == TupleCell::Kind::text)
+          append_json_value(row.append(row.size() > 1 ? "," : "").append(fields[i].first), cells[i].text, fields[i].second);
+      is_abandoned_ = !handle(row += '}');
+    };
+    return in_transaction([&] {
+      return connection_->copy_out("COPY (SELECT " + list + relation.from_clause + condition + ") TO STDOUT", on_line, kReaderScanSilence);
+    });
+  }
+
+  const TableAddress address_;
+  const drivers::Endpoint endpoint_;
+  bool is_abandoned_ = false;  ///< the caller needs no more rows
+  std::unique_ptr<pg::BlockingConnection> connection_;
+  std::map<std::pair<std::string, std::string>, Relation> relations_;
+  std::set<std::string> scanned_oids_;
+  std::string first_lsn_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {
+  if (!endpoint.option("query").empty()) return endpoint.wrong("a query cannot be compared: create a view, and name it as the table");
+  auto connection = endpoint;
+  std::erase_if(connection.options, [](auto& option) { return !is_connection_option(option.first); });
+  TableAddress::Tls tls;
+  FLEXI_TRY(read_own_options(connection, [&tls](runtime::OptionVisitor& v) { tls.describe(v); }));
+  const bool names_table = std::min(endpoint.path.find('/'), endpoint.path.size()) + 1 < endpoint.path.size();
+  FLEXI_TRY(auto address, names_table ? TableAddress::of(connection, tls) : TableAddress::of_database(connection, tls));
+  return std::unique_ptr<tables::Database>(std::make_unique<DatabaseReader>(std::move(address), endpoint));
+}
+
+}  // namespace flexi::connectors::postgres

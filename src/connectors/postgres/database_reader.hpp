@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+
+#include "drivers/endpoint/endpoint.hpp"
+#include "tables/database.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Connector::open_database. It needs only SELECT, and also works on a standby and behind a pooler.
+core::Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint);
+
+}  // namespace flexi::connectors::postgres

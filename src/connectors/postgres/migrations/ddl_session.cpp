@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/migrations/ddl_session.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+namespace {
+
+constexpr std::chrono::hours kDdlTimeout{24};
+
+}  // namespace
+
+Result<pg::Rows> DdlSession::ask(const std::string& sql, const std::vector<pg::Value>& values) {
+  auto rows = connection_.ask(sql, values, kDdlTimeout);
+  if (rows || connection_.state().empty()) return rows;
+  return core::unavailable("changes wait until this statement succeeds (" + rows.error().detail + "): " + sql);
+}
+
+Result<void> DdlSession::run(const std::string& sql) {
+  FLEXI_TRY(ask(sql));
+  return core::ok();
+}
+
+Result<bool> DdlSession::is_true(const std::string& condition, const std::vector<pg::Value>& values) {
+  FLEXI_TRY(const auto rows, ask("SELECT " + condition, values));
+  return rows.integer(0, 0) != 0;
+}
+
+Result<std::string> DdlSession::attempt(const std::string& sql) {
+  const auto result = connection_.run("SAVEPOINT attempt; " + sql + "; RELEASE attempt", kDdlTimeout);
+  if (result) return std::string();
+  constexpr std::array kTransient{"08", "40", "53", "55P03", "57", "58"};
+  const auto& state = connection_.state();
+  if (state.empty() || std::ranges::any_of(kTransient, [&state](auto* start) { return state.starts_with(start); })) return result.error();
+  FLEXI_TRY(connection_.run("ROLLBACK TO attempt; RELEASE attempt", kDdlTimeout));
+  return result.error().detail;
+}
+
+Result<std::optional<tables::Schema>> DdlSession::describe(const std::string& table) {
+  FLEXI_TRY(const auto oid, ask("SELECT to_regclass($1::text)::oid::bigint", {pg::text(table)}));
+  if (oid.is_null(0, 0)) return std::optional<tables::Schema>();
+  FLEXI_TRY(connection_.run("SAVEPOINT definition; SET LOCAL search_path = ''", kDdlTimeout));
+  FLEXI_TRY(auto definition, read_definition(connection_, oid.integer(0, 0)));
+  FLEXI_TRY(connection_.run("ROLLBACK TO definition; RELEASE definition", kDdlTimeout));
+  return std::optional(std::move(definition));
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+
+#include "connectors/postgres/definition.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Runs the statements of one migration, within its transaction.
+class DdlSession {
+ public:
+  /// Building an index takes as long as it takes. A lock is awaited only briefly, so that readers do not queue behind it.
+  static constexpr const char* kSettings =
+      "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '3s'; SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = iso_8601";
+
+  explicit DdlSession(pg::BlockingConnection& connection) : connection_(connection) {}
+
+  pg::BlockingConnection& connection() { return connection_; }
+  /// An error names the statement.
+  core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values = {});
+  core::Result<void> run(const std::string& sql);
+  core::Result<bool> is_true(const std::string& condition, const std::vector<pg::Value>& values = {});
+  /// The transaction continues if the server refuses the statement. @return its reason; empty: it has run
+  core::Result<std::string> attempt(const std::string& sql);
+  /// None: there is no such table.
+  core::Result<std::optional<tables::Schema>> describe(const std::string& table);
+
+  std::vector<std::string> warnings;
+
+ private:
+  pg::BlockingConnection& connection_;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Applies the difference between two definitions of a source table to its mirror, and leaves the mirror's own differences alone.
+//
+// Invariant: no table or column is dropped. One whose name is needed again is renamed.
+// Objects that are outdated or in the way are dropped, and the next `settled` event creates those that are missing.
+
+#include "connectors/postgres/migrations/table_objects.hpp"
+#include "connectors/postgres/migrations/table_registry.hpp"
+
+namespace flexi::connectors::postgres {
+
+core::Result<void> clear_table(DdlSession& session, const std::string& scope);
+core::Result<void> detach_partition(DdlSession& session, const std::string& name);
+
+/// Lifetime/threads: one transaction; the arguments of the constructor outlive it
+class TableMigration {
+ public:
+  /// @param actual what the mirror has now
+  TableMigration(DdlSession& session, TableRegistry& registry, MirroredTable& table, tables::Schema actual)
+      : session_(session), registry_(registry), table_(table), actual_(std::move(actual)) {}
+
+  /// The table does not exist yet.
+  core::Result<void> create(const tables::Schema& wanted);
+  /// Somebody else has created it. Call migrate() next.
+  core::Result<void> adopt(const tables::Schema& wanted);
+  /// `current`: they stay valid. `cleared`: the table is to be emptied. `kept`: they stay, although the source's have changed.
+  enum class Rows { current, cleared, kept };
+  core::Result<void> migrate(const tables::Schema& wanted, Rows rows);
+  /// Of the objects that came from the source. @return whether any was dropped
+  core::Result<bool> drop_objects(const std::function<bool(const ObjectKind&, const tables::NativeObject&)>& is_dropped);
+  /// Creates a unique index on the key, unless there is one.
+  core::Result<void> create_key();
+  /// For FROM: without the tables that inherit from it.
+  std::string scope() const { return (find_object(actual_, "partition_key") ? "" : "ONLY ") + table_.name; }
+
+ private:
+  core::Result<void> refresh();
+  /// PostgreSQL would alter a parent's children too, and refuses to alter what a child has inherited.
+  core::Result<void> unlink();
+  core::Result<void> alter(const std::string& action);
+  core::Result<void> rename_table_aside(const std::string& name);
+  core::Result<void> rename_column_aside(const std::string& name);
+  core::Result<void> rename_columns(const tables::Schema& wanted);
+  core::Result<void> migrate_column(const tables::Column& column, Rows rows);
+  core::Result<void> change_type(const tables::Column& column, const tables::Column& actual, Rows rows);
+  core::Result<void> detach_partitions(const tables::Schema& wanted);
+  core::Result<void> create_partitions(const tables::Schema& wanted);
+  core::Result<void> check_composites(const tables::Schema& wanted) const;
+
+  DdlSession& session_;
+  TableRegistry& registry_;
+  MirroredTable& table_;
+  tables::Schema actual_;
+  bool is_unlinked_ = false;
+};
+
+}  // namespace flexi::connectors::postgres

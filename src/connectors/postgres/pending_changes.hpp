@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <unordered_map>
+
+#include "connectors/postgres/change_converter.hpp"
+#include "connectors/postgres/column_arrays.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// The changes of one table that are not sent yet. They become at most two statements: the deletes, then the writes.
+class PendingChanges {
+ public:
+  /// `copy` inserts a row whose key, if it has one, is expected to be new. `replace` deletes and inserts it.
+  enum class Operation { copy, upsert, replace, remove };
+
+  /// @param merges only the last change of each key is sent; otherwise all are, in their order
+  explicit PendingChanges(bool merges) : merges_(merges) {}
+
+  /// @return false: it cannot join the earlier ones, and is not added
+  bool add(const RowChange& change, Operation operation);
+
+  const Target& target() const { return target_; }
+  Columns columns() const { return columns_; }
+  Columns reset() const { return reset_; }
+  /// The keys to delete. None: there are none.
+  const std::optional<ColumnArrays>& deletes() const { return deletes_; }
+  std::optional<ColumnArrays> upserts() const;
+  /// In COPY's text format.
+  std::string_view copied() const { return copied_; }
+  /// Moves them to `out`. Further rows must have the same columns.
+  void take_copied(std::string& out) {
+    out.swap(copied_);
+    copied_.clear();
+  }
+
+ private:
+  static constexpr std::size_t kNoRow = ~std::size_t{0};
+  bool fits(const RowChange& change, Operation operation) const;
+
+  const bool merges_;
+  Target target_;
+  std::vector<const Column*> columns_, reset_;
+  std::optional<ColumnArrays> deletes_;
+  std::string copied_, cells_;
+  std::vector<std::size_t> rows_;                        ///< where each starts in `cells_`; kNoRow: a later change has replaced it
+  std::unordered_map<std::string, std::size_t> latest_;  ///< by key, an index into `rows_`
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "connectors/postgres/rows/row_schema.hpp"
+#include "core/source.hpp"
+#include "tables/row_scan.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Streams the rows of a table, view or query, which is `t` in SQL, in read-only transactions.
+/// Lifetime/threads: one thread; the address outlives it. It is unusable after an error
+class RowScanner final : public tables::RowScan {
+ public:
+  /// The application_name of its transactions.
+  static constexpr const char* kApplicationName = "flexiconnect read-only";
+
+  /// @param table only connected, if there is a query
+  RowScanner(const TableAddress& address, Table table, const std::string& query);
+
+  /// Starts a transaction, and describes the rows.
+  core::Result<void> begin();
+  core::Result<void> end();
+  /// Text results.
+  core::Result<pg::Rows> run(const std::string& sql);
+  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) override;
+  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) override;
+  std::uint64_t row_hash() const override;
+  void add_row(core::Intake& intake, tables::ScanPosition& position) override;
+
+  const TableAddress& address() const { return address_; }
+  const Table& table() const { return table_; }
+  const std::string& from() const { return from_; }
+  const tables::Schema& schema() const { return schema_.schema(); }
+  /// Empty: the rows have no key.
+  Order key_order() const;
+  static std::string list(std::span<const std::string> items);
+
+ private:
+  core::Error explain(core::Error error) const;
+
+  const TableAddress& address_;
+  Table table_;
+  const std::string from_;
+  RowSchema schema_;
+  std::vector<std::string> prefixes_;  ///< the JSON before each value
+  std::string_view line_;
+  Tuple cells_;  ///< the columns, and then the order's values
+  std::string unescaped_, json_, json_nulls_;
+};
+
+}  // namespace flexi::connectors::postgres

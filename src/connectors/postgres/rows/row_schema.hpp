@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/postgres/changes/json_values.hpp"
+#include "connectors/postgres/table.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// The columns of the table, view or query that a source reads.
+class RowSchema {
+ public:
+  /// Call it in the transaction that reads the rows, whose lock then keeps the columns as they are.
+  /// @param from SQL for the rows @param address names no table for a query
+  core::Result<void> refresh(pg::BlockingConnection& connection, const std::string& from, const TableAddress& address);
+
+  /// Its key is unique and never NULL.
+  const tables::Schema& schema() const { return schema_; }
+  const std::vector<ValueType>& value_types() const { return value_types_; }
+  /// The columns of the types json and jsonb.
+  const std::vector<std::size_t>& json_columns() const { return json_columns_; }
+  /// Origin::schema. @param json_nulls for each of json_columns(), '1' if the row has the JSON value null there @return valid until the next call
+  std::string_view text(std::string_view json_nulls);
+
+ private:
+  core::Result<void> read_types(pg::BlockingConnection& connection, const TableAddress& address);
+  core::Result<void> read_key(pg::BlockingConnection& connection, const TableAddress& address);
+
+  std::vector<pg::ResultColumn> described_;
+  tables::Schema schema_;
+  std::vector<ValueType> value_types_;
+  std::vector<std::size_t> json_columns_;
+  std::string text_, last_nulls_, text_with_nulls_;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
+#include <mutex>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "connectors/s3/bucket.hpp"
+#include "connectors/s3/s3.hpp"
+#include "formats/objects/object_store.hpp"
+
+namespace flexi::connectors::s3 {
+
+using core::Result;
+
+namespace {
+
+constexpr auto kTokenHeader = "x-amz-meta-flexiconnect";
+
+std::string content_type_of(const std::string& key) {
+  constexpr std::pair<const char*, const char*> kTypes[] = {
+      {".jsonl", "application/x-ndjson"}, {".json", "application/json"}, {".csv", "text/csv"}, {".txt", "text/plain"},
+      {".gz", "application/gzip"},        {".zst", "application/zstd"}};
+  for (const auto& [extension, type] : kTypes)
+    if (key.ends_with(extension)) return type;
+  return "application/octet-stream";
+}
+
+drivers::http::BodyReader body_of(int fd) {
+  return {.size = static_cast<std::uint64_t>(::lseek(fd, 0, SEEK_END)), .read = [fd](std::uint64_t offset, std::span<char> buffer) -> Result<std::size_t> {
+            const auto count = ::pread(fd, buffer.data(), buffer.size(), static_cast<off_t>(offset));
+            if (count <= 0) return core::unavailable("a temporary file can't be read");
+            return static_cast<std::size_t>(count);
+          }};
+}
+
+class BucketStore final : public formats::ObjectStore {
+ public:
+  explicit BucketStore(Address address) : bucket_(std::move(address)) {}
+
+  /// Without the endpoint, because one server may have several. On another server, the objects are simply missing.
+  std::string location() const override { return "s3://" + bucket_.address().bucket; }
+
+  Result<Found> find(const formats::ObjectName& name) override {
+    FLEXI_TRY(const auto response, bucket_.inspect(*borrow_client(), name.key));
+    if (response.ok()) return name.token.empty() || response.header(kTokenHeader) == name.token ? Found::ours : Found::foreign;
+    if (response.status == 416) return Found::foreign;  // ours are never empty
+    if (error_code(response) == "NoSuchKey") return Found::nothing;
+    auto error = bucket_.error_of(response, "s3:GetObject");
+    if (error.kind == core::ErrorKind::permission_denied) return Found::unknown;
+    return error;
+  }
+
+  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content, const std::atomic<bool>& cancelled) override {
+    FLEXI_TRY(const auto hash, payload_hash(content, cancelled));
+    Call call{.method = "PUT",
+              .key = name.key,
+              .headers = {{"if-none-match", "*"}, {"content-type", content_type_of(name.key)}, {"x-amz-content-sha256", hash}},
+              .body = body_of(content.fd()),
+              .cancelled = [&cancelled] { return cancelled.load(); }};
+    if (!name.token.empty()) call.headers[kTokenHeader] = name.token;
+    FLEXI_TRY(const auto response, bucket_.send(*borrow_client(), std::move(call)));
+    if (response.status == 412) return false;
+    if (!response.ok()) return bucket_.error_of(response, "s3:PutObject");
+    // A store's web console may answer 200 to anything.
+    if (response.header("etag").empty())
+      return core::unavailable(bucket_.address().name + ": the answer to an upload has no ETag: check that the endpoint is an S3 server");
+    return true;
+  }
+
+  Result<std::string> probe() override {
+    const Call call{.query = {{"list-type", "2"}, {"max-keys", "1"}}};
+    FLEXI_TRY(const auto response, bucket_.send(*borrow_client(), call));
+    if (!response.ok() && error_code(response) != "AccessDenied") return bucket_.error_of(response, {});  // writing needs no listing
+    return std::string();
+  }
+
+ private:
+  std::shared_ptr<drivers::http::Client> borrow_client() {
+    const std::lock_guard lock(mutex_);
+    if (idle_.empty()) idle_.push_back(bucket_.make_client());
+    auto* client = idle_.back().release();
+    idle_.pop_back();
+    return {client, [this](drivers::http::Client* used) {
+              const std::lock_guard returning(mutex_);
+              idle_.emplace_back(used);
+            }};
+  }
+
+  Bucket bucket_;
+  std::mutex mutex_;
+  std::vector<std::unique_ptr<drivers::http::Client>> idle_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  formats::ObjectOptions options;
+  FLEXI_TRY(auto address, Address::of(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
+  if (to.path.size() > kMaxTargetKeyBytes) return to.wrong("the key has more than " + std::to_string(kMaxTargetKeyBytes) + " bytes");
+  if (to.path.find('*') != std::string::npos) return to.wrong("a destination cannot be a pattern: name a folder or an object");
+  auto destination = formats::make_object_destination(std::make_unique<BucketStore>(std::move(address)), to.path, std::move(options));
+  if (!destination) return to.wrong(destination.error().message);
+  return destination;
+}
+
+}  // namespace flexi::connectors::s3

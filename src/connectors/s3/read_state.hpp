@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The checkpoint of a source. It names the objects that have been read, because neither keys nor times arrive in order: a multipart upload
+// appears with the time at which it began. To bound its size, the oldest are replaced by a time, the horizon.
+//
+// Format, in the primitives of core/bytes.hpp: "s1", the horizon, the number of objects before it, and for each mark its fingerprint, its time,
+// and its position plus one, or 0 if it is complete.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "connectors/s3/xml.hpp"
+
+namespace flexi::connectors::s3 {
+
+class ReadState {
+ public:
+  static constexpr std::size_t kKeptMarks = 10'000;
+
+  static ReadState decode(std::string_view bytes);
+  std::string encode() const;
+  std::string describe() const;
+
+  /// Of its key and content.
+  static std::uint64_t fingerprint(const ListedObject& object);
+
+  /// Call it for each object of a listing. @return whether it must be read
+  bool observe(const ListedObject& object);
+  /// @return how many objects have appeared before the horizon, and will never be read. Deletions can hide some
+  std::uint64_t end_listing();
+
+  std::uint64_t position_of(const ListedObject& object) const;
+  /// @param position none: it is complete
+  void mark(const ListedObject& object, std::optional<std::uint64_t> position);
+  /// Advances the horizon if there are too many marks. @param limit every object before this time has a mark or has been read
+  void forget_before(std::int64_t limit);
+
+ private:
+  struct Mark {
+    std::int64_t modified = 0;
+    std::optional<std::uint64_t> position{};
+    bool is_listed = false;
+  };
+  std::int64_t horizon_ = 0;
+  std::uint64_t forgotten_ = 0, listed_forgotten_ = 0;
+  std::map<std::uint64_t, Mark> marks_;
+};
+
+}  // namespace flexi::connectors::s3

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads tables for `verify`. Values are passed as they are stored, and only declared types are reported; the comparison normalises them.
+#include "tables/database.hpp"
+
+#include <sys/stat.h>
+
+#include <cmath>
+
+#include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/sources.hpp"
+#include "connectors/sqlite/sqlite.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+using tables::Schema;
+
+namespace {
+
+void write_stored_value(runtime::JsonWriter& json, const Value& value) {
+  if (value.storage == Value::Class::integer) json.value(value.integer);
+  else if (value.storage == Value::Class::real && std::isfinite(value.real)) json.raw(real_text(value.real));
+  else if (value.storage == Value::Class::real) json.value(real_text(value.real));
+  else if (value.storage == Value::Class::text && runtime::is_utf8(value.bytes)) json.value(value.bytes);
+  else json.value("\\x" + runtime::to_hex(value.bytes));
+}
+
+class FileDatabase final : public tables::Database {
+ public:
+  FileDatabase(Address address, const drivers::Endpoint& endpoint, std::unique_ptr<Session> live)
+      : address_(std::move(address)), table_(endpoint.option("table")), document_(endpoint.option("document")), live_(std::move(live)) {}
+
+  Result<std::string> identity() override {
+    struct stat status {};
+    if (::stat(address_.path.c_str(), &status) != 0) return core::not_found(address_.name + ": there is no such file");
+    return "sqlite " + std::to_string(status.st_dev) + " " + std::to_string(status.st_ino);
+  }
+
+  bool names_table() const override { return !table_.empty(); }
+
+  Result<std::vector<Schema>> tables() override {
+    FLEXI_TRY(const auto names, names_table() ? std::vector{table_} : address_.about(list_tables(*live_)));
+    std::vector<Schema> schemas;
+    for (const auto& name : names) {
+      FLEXI_TRY(auto schema, address_.about(describe(name)));
+      if (!schema) return core::not_found(address_.name + ": there is no table " + name);
+      schema->document.clear();  // as a source, it is a table
+      schemas.push_back(std::move(*schema));
+    }
+    return schemas;
+  }
+
+  Result<std::optional<Schema>> mirror_of(const Schema& source) override {
+    return address_.about(describe(names_table() ? table_ : tables::display_name(source.schema, source.table)));
+  }
+
+  Result<void> read(const Schema& table, std::span<const std::string>, const RowHandler& handle) override {
+    auto result = address_.about(scan(table, handle));
+    if (const auto has_wal = live_->is_wal(); !has_wal || has_wal.value()) snapshot_.reset();  // only a copy is worth keeping
+    return result;
+  }
+
+  Result<std::string> write_marker() override {
+    FLEXI_TRY(const auto version, address_.about(live_->run("PRAGMA data_version")));
+    return std::to_string(version);
+  }
+
+ private:
+  Result<std::optional<Schema>> describe(const std::string& name) {
+    FLEXI_TRY(const auto table, Table::describe(*live_, name));
+    if (!table.exists()) return std::optional<Schema>();
+    FLEXI_TRY(const auto entry, CatalogEntry::load(*live_, table));
+    auto schema = RowFormat(table, address_.path).schema();
+    schema.document = document_.empty() ? entry.definition.document : document_;
+    return std::optional(std::move(schema));
+  }
+
+  Result<void> scan(const Schema& table, const RowHandler& handle) {
+    FLEXI_TRY(const auto version, live_->run("PRAGMA data_version"));
+    if (std::exchange(snapshot_version_, version) != version || !snapshot_) {
+      snapshot_.reset();
+      FLEXI_TRY(snapshot_, Session::open_snapshot(address_.path, {}));
+    }
+    std::string list;
+    for (const auto& column : table.columns) list += "t." + quoted_name(column.name) + ", ";
+    FLEXI_TRY(auto rows, snapshot_->prepare("SELECT " + list + "NULL FROM " + quoted_name(table.table) + " t"));
+    for (;;) {
+      FLEXI_TRY(const bool has_row, rows.step());
+      if (!has_row) return core::ok();
+      runtime::JsonWriter json;
+      json.begin_object();
+      for (std::size_t i = 0; i < table.columns.size(); ++i)
+        if (rows.row()[i].storage != Value::Class::null) write_stored_value(json.key(table.columns[i].name), rows.row()[i]);
+      if (!handle(json.end_object().take())) return core::ok();
+    }
+  }
+
+  const Address address_;
+  const std::string table_, document_;
+  std::unique_ptr<Session> live_, snapshot_;
+  std::int64_t snapshot_version_ = 0;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {
+  if (!endpoint.option("query").empty()) return endpoint.wrong("a query cannot be compared: name a table or view");
+  FLEXI_TRY(auto address, Address::of(endpoint));
+  FLEXI_TRY(auto live, Session::open(address.path, Session::Mode::read_only));
+  return std::unique_ptr<tables::Database>(std::make_unique<FileDatabase>(std::move(address), endpoint, std::move(live)));
+}
+
+}  // namespace flexi::connectors::sqlite

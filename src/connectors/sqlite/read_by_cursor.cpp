@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+// SQLite has one writer at a time, so cursor values that are drawn inside transactions commit in order, although several rows may share one.
+//
+// Invariant: every row below the position's value has been read. Of the rows at that value, those in `ties` have.
+// Invariant: no lock on the user's database is held while a push waits.
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <unordered_set>
+
+#include "connectors/sqlite/positions.hpp"
+#include "connectors/sqlite/sources.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+namespace {
+
+constexpr std::size_t kMaxTieHashes = 250'000;
+
+std::uint64_t file_identity(const std::string& path) {
+  struct statx status {};
+  ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status);
+  return row_hash(std::array{integer_value(static_cast<std::int64_t>(status.stx_ino)), integer_value(status.stx_btime.tv_sec),
+                             integer_value(status.stx_btime.tv_nsec)});
+}
+
+std::string cursor_text(const Value& value) {
+  if (value.storage == Value::Class::integer) return std::to_string(value.integer);
+  return value.storage == Value::Class::real ? real_text(value.real) : std::string(value.bytes);
+}
+
+class CursorReader {
+ public:
+  CursorReader(const Address& address, const ReadOptions& options, core::Intake& intake)
+      : address_(address), options_(options), intake_(intake), column_(quoted_name(options.cursor)), position_(CursorPosition::parse(intake.checkpoint())) {}
+
+  Result<void> catch_up(Session& live) {
+    auto rest = Rest::pages;
+    while (rest == Rest::pages) {
+      FLEXI_TRY(live.execute("BEGIN"));
+      FLEXI_TRY(rest, read(live, false));
+      FLEXI_TRY(live.roll_back());
+      FLEXI_TRY(push_batch(intake_, position_.str()));
+    }
+    if (rest == Rest::none) return core::ok();
+    FLEXI_TRY(const auto snapshot, Session::open_snapshot(address_.path, stop_of(intake_)));
+    FLEXI_TRY(read(*snapshot, true));
+    return push_batch(intake_, position_.str());
+  }
+
+ private:
+  /// How to read what is left. `snapshot`: each further page would sort the rows, or pass over many ties.
+  enum class Rest { none, pages, snapshot };
+
+  bool has_started() const { return position_.storage != Value::Class::null; }
+  bool knows_each_tie() const { return position_.hashes.size() == position_.ties.rows; }
+  bool is_key() const { return relation_->table().key.size() == 1 && is_same_name(relation_->table().key.front(), options_.cursor); }
+  void start_again() { position_ = {.file = position_.file, .restarts = position_.restarts + 1}; }
+
+  Result<Statement> select(Session& session, const std::string& comparison) {
+    const auto rows = "SELECT * FROM " + relation_->from(), order = " ORDER BY " + column_;
+    return has_started() ? session.prepare(rows + " WHERE " + column_ + comparison + "?1" + order, {position_.last()}) : session.prepare(rows + order);
+  }
+
+  Result<void> describe(Session& session) {
+    FLEXI_TRY(auto current, Relation::open(session, address_, options_));
+    const auto is_same = [](const Column& one, const Column& other) { return one.name == other.name && one.declared == other.declared; };
+    if (!relation_ || relation_->table().sql != current.table().sql || !std::ranges::equal(relation_->table().columns, current.table().columns, is_same))
+      relation_ = std::move(current);
+    cursor_index_ = static_cast<std::size_t>(relation_->table().find(options_.cursor) - relation_->table().columns.data());
+    // NULLs and numbers sort before all text, so no later query would find them.
+    FLEXI_TRY(auto lowest, session.prepare("SELECT " + column_ + " FROM " + relation_->from() + " ORDER BY 1 LIMIT 1"));
+    FLEXI_TRY(const bool has_row, lowest.step());
+    return has_row ? check_value(lowest.row().front()) : core::ok();
+  }
+
+  Result<void> check_value(const Value& value) const {
+    const bool is_mixed = has_started() && (value.storage == Value::Class::text) != (position_.storage == Value::Class::text);
+    if (!is_mixed && value.storage != Value::Class::null && value.storage != Value::Class::blob) return core::ok();
+    return core::invalid_argument("the cursor " + column_ +
+                                  " must have only numbers or only text, and no NULL: correct its values, or leave such rows out with ?query=");
+  }
+
+  /// Whether the rows at the last value still start with those that were read.
+  Result<bool> has_same_ties(Session& session) {
+    FLEXI_TRY(auto rows, select(session, " = "));
+    Prefix found;
+    while (found.rows < position_.ties.rows) {
+      FLEXI_TRY(const bool has_row, rows.step());
+      if (!has_row) break;
+      found.add(row_hash(rows.row()));
+    }
+    return found == position_.ties;
+  }
+
+  Result<void> check_position(Session& session) {
+    const auto file = file_identity(address_.path);
+    const bool is_same_file = std::exchange(position_.file, file) == file;
+    FLEXI_TRY(const bool is_unchanged, has_same_ties(session));
+    if (is_unchanged) return core::ok();
+    if (!is_same_file) {
+      intake_.report_notice("warning: " + address_.path + " was replaced by a file without the last row read, so all its rows are read");
+      start_again();
+    } else if (is_key() && position_.storage == Value::Class::integer) {
+      return check_numbers(session);
+    } else if (!knows_each_tie()) {
+      intake_.report_notice("warning: some of the " + std::to_string(position_.ties.rows) + " rows at the cursor value " + position_.value +
+                            " have changed, so all of them are read again");
+      position_.ties = {};
+      position_.hashes.clear();
+    }
+    return core::ok();
+  }
+
+  /// The last row read was changed or deleted. Without AUTOINCREMENT, SQLite reuses the numbers above the highest that is left.
+  Result<void> check_numbers(Session& session) {
+    const auto last = position_.last().integer;
+    const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
+    if (issued && issued.value() > 0 && issued.value() >= last) return core::ok();
+    FLEXI_TRY(auto highest,
+              session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
+    FLEXI_TRY(const bool has_row, highest.step());
+    start_again();
+    if (!has_row) return core::ok();
+    advance(highest.row()[cursor_index_], row_hash(highest.row()));
+    intake_.report_lost(0, "row " + std::to_string(last) + " was changed or deleted, so new rows may have reused numbers up to " + position_.value +
+                               ", which are not read again. If the table was replaced, reset the source; otherwise declare " + column_ +
+                               " AUTOINCREMENT, or use ?changes=");
+    return core::ok();
+  }
+
+  bool is_tie(const Value& value) const {
+    if (value.storage == position_.storage) return cursor_text(value) == position_.value;
+    const auto last = position_.last();
+    return has_started() && static_cast<long double>(value.integer) + value.real == static_cast<long double>(last.integer) + last.real;
+  }
+
+  void advance(const Value& value, std::uint64_t hash) {
+    if (!is_tie(value)) {
+      position_.storage = value.storage;
+      position_.value = cursor_text(value);
+      position_.ties = {};
+      position_.hashes.clear();
+    }
+    if (knows_each_tie() && position_.hashes.size() < kMaxTieHashes) position_.hashes.push_back(hash);
+    position_.ties.add(hash);
+  }
+
+  /// Rows that share a cursor value may be equal, so their ids also depend on their order.
+  Result<bool> add(std::span<const Value> row) {
+    const auto partition = std::to_string(position_.restarts);
+    if (position_.storage == Value::Class::integer && position_.ties.rows == 1)
+      return relation_->add(intake_, row, partition, static_cast<std::uint64_t>(row[cursor_index_].integer));
+    return relation_->add(intake_, row, partition + " " + position_.value, position_.ties.rows);
+  }
+
+  Result<Rest> read(Session& session, bool is_snapshot) {
+    FLEXI_TRY(describe(session));
+    FLEXI_TRY(check_position(session));
+    FLEXI_TRY(auto rows, select(session, is_key() ? " > " : " >= "));
+    std::unordered_multiset<std::uint64_t> known;
+    if (!is_key() && knows_each_tie()) known.insert(position_.hashes.begin(), position_.hashes.end());
+    for (auto known_first = knows_each_tie() ? 0 : position_.ties.rows;;) {
+      FLEXI_TRY(const bool has_row, rows.step());
+      if (!has_row) return Rest::none;
+      if (known_first > 0) {
+        --known_first;
+        continue;
+      }
+      const auto hash = row_hash(rows.row());
+      if (known.extract(hash)) continue;
+      FLEXI_TRY(check_value(rows.row()[cursor_index_]));
+      advance(rows.row()[cursor_index_], hash);
+      FLEXI_TRY(const bool has_room, add(rows.row()));
+      if (has_room) continue;
+      intake_.report_connected();
+      if (!is_snapshot) return rows.has_sorted() || position_.ties.rows > CursorPosition::kMaxStoredHashes ? Rest::snapshot : Rest::pages;
+      FLEXI_TRY(push_batch(intake_, position_.str()));
+    }
+  }
+
+  const Address& address_;
+  const ReadOptions& options_;
+  core::Intake& intake_;
+  const std::string column_;
+  CursorPosition position_;
+  std::optional<Relation> relation_;
+  std::size_t cursor_index_ = 0;
+};
+
+}  // namespace
+
+Result<void> read_by_cursor(const Address& address, const ReadOptions& options, core::Intake& intake) {
+  CursorReader reader(address, options, intake);
+  return watch_database(address, options, intake, [&reader](Session& live) { return reader.catch_up(live); });
+}
+
+}  // namespace flexi::connectors::sqlite

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Scans one snapshot twice: for the types, and for the rows.
+// Recovery: a read continues only if the result still starts with the rows that were read.
+
+#include "connectors/sqlite/positions.hpp"
+#include "connectors/sqlite/sources.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+Result<void> read_once(const Address& address, const ReadOptions& options, core::Intake& intake) {
+  auto position = ScanPosition::parse(intake.checkpoint());
+  if (position.is_complete) {
+    intake.report_notice(address.name + " was read once, and later changes are not looked for (to follow them, use ?cursor= or ?changes=)");
+    return core::ok();
+  }
+  FLEXI_TRY(const auto snapshot, Session::open_snapshot(address.path, stop_of(intake)));
+  FLEXI_TRY(auto relation, Relation::open(*snapshot, address, options));
+  const auto sql = "SELECT * FROM " + relation.from();
+  std::uint64_t total = 0;
+  const auto survey = [&](std::span<const Value> row) -> Result<void> {
+    relation.observe(row);
+    ++total;
+    return core::ok();
+  };
+  FLEXI_TRY(for_each_row(*snapshot, sql, survey));
+
+  const auto changed = core::invalid_argument("the read was interrupted after row " + std::to_string(position.read.rows) +
+                                              ", and those rows have changed since. Remove them from the destination unless it has ?upsert=, and use "
+                                              "`copy --restart` or `flexiconnect sources reset`");
+  const auto earlier = std::exchange(position.read, {});
+  const auto send = [&](std::span<const Value> row) -> Result<void> {
+    if (position.read.rows == earlier.rows) {
+      if (position.read != earlier) return changed;
+      intake.report_connected();
+    }
+    position.read.add(row_hash(row));
+    if (position.read.rows <= earlier.rows) return core::ok();
+    FLEXI_TRY(const bool has_room, relation.add(intake, row, "once", position.read.rows));
+    if (has_room) return core::ok();
+    intake.report_progress(position.read.rows, total);
+    return push_batch(intake, position.str());
+  };
+  FLEXI_TRY(for_each_row(*snapshot, sql, send));
+  if (position.read.rows <= earlier.rows && position.read != earlier) return changed;
+  position.is_complete = true;
+  return push_batch(intake, position.str());
+}
+
+}  // namespace flexi::connectors::sqlite

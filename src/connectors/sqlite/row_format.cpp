@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/sqlite/row_format.hpp"
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include <algorithm>
+#include <bit>
+#include <charconv>
+#include <cmath>
+
+#include "runtime/text/cell_values.hpp"
+#include "runtime/text/hex.hpp"
+#include "runtime/text/json.hpp"
+#include "tables/inference.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+using tables::Type;
+
+namespace {
+
+bool is_numeric_type(Type type) { return type == Type::boolean || type == Type::integer || type == Type::decimal || type == Type::real; }
+
+bool is_one_line_of_json(std::string_view text) {
+  const bool is_enclosed = (text.starts_with('{') && text.ends_with('}')) || (text.starts_with('[') && text.ends_with(']'));
+  return is_enclosed && text.find_first_of("\r\n") == text.npos && runtime::is_json(text);
+}
+
+Type type_of_text(std::string_view text, const Column& column, bool is_key) {
+  const auto hint = column.hint;
+  if (is_key) return Type::text;  // two spellings of one time or number are different keys
+  if (hint == Type::real && text == "NaN") return hint;
+  if (hint == Type::decimal && column.affinity == Affinity::text && runtime::is_json_number(text)) return hint;
+  if (hint == Type::json && is_one_line_of_json(text)) return hint;
+  if (hint != Type::date && hint != Type::timestamp && hint != Type::timestamptz && hint != Type::uuid) return Type::text;
+  const auto inferred = tables::infer_value({.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text}, false, {}).type;
+  return inferred.type == hint && !inferred.is_rewritten ? hint : Type::text;
+}
+
+Type type_of_value(const Value& value, const Column& column, bool is_key) {
+  if (value.storage == Value::Class::text) return type_of_text(value.bytes, column, is_key);
+  if (value.storage == Value::Class::blob) return Type::bytes;
+  if (column.hint == Type::decimal) return Type::decimal;
+  if (value.storage == Value::Class::real) return Type::real;
+  return column.hint == Type::boolean && (value.integer == 0 || value.integer == 1) ? Type::boolean : Type::integer;
+}
+
+Type common_type(Type one, Type other, bool has_only_text) {
+  if (one == other) return one;
+  if (has_only_text) return Type::text;
+  if (!is_numeric_type(one) || !is_numeric_type(other)) return Type::other;
+  return std::max(one, other) == Type::integer ? Type::integer : Type::decimal;
+}
+
+/// @return why it has no exact form; empty: it has one
+std::string_view append_json_value(std::string& out, const Value& value, Type type) {
+  switch (value.storage) {
+    case Value::Class::null: out += "null"; break;
+    case Value::Class::integer: out += type != Type::boolean ? std::to_string(value.integer) : value.integer != 0 ? "true" : "false"; break;
+    case Value::Class::blob: out.append("\"\\\\x").append(runtime::to_hex(value.bytes)).push_back('"'); break;
+    case Value::Class::real:
+      if (std::isfinite(value.real)) out += real_text(value.real);
+      else if (type == Type::other) return "values of several types, and an infinity that would be taken for text";
+      else runtime::append_json_string(out, real_text(value.real));
+      break;
+    case Value::Class::text:
+      if (!runtime::is_utf8(value.bytes)) return "text that is not UTF-8";
+      if (type == Type::other && is_hex_bytes(value.bytes)) return "values of several types, and text that would be taken for a BLOB";
+      if (type == Type::json || (type == Type::decimal && value.bytes != "NaN")) out += value.bytes;
+      else runtime::append_json_string(out, value.bytes);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string real_text(double number) {
+  if (std::isinf(number)) return number > 0 ? "Infinity" : "-Infinity";
+  char buffer[32];
+  // The plain form of a large number has more digits than identify it.
+  const auto written =
+      std::abs(number) < 1e15 ? std::to_chars(buffer, std::end(buffer), number) : std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific);
+  const std::string text(buffer, written.ptr);
+  return text.find_first_of(".e") == text.npos ? text + ".0" : text;
+}
+
+bool is_hex_bytes(std::string_view text) {
+  return text.starts_with("\\x") && text.size() % 2 == 0 && text.find_first_not_of("0123456789abcdef", 2) == text.npos;
+}
+
+std::uint64_t row_hash(std::span<const Value> row) {
+  std::uint64_t hash = 0;
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const auto& value = row[i];
+    if (value.storage == Value::Class::null) continue;
+    const auto content = value.storage == Value::Class::integer ? static_cast<std::uint64_t>(value.integer)
+                         : value.storage == Value::Class::real  ? std::bit_cast<std::uint64_t>(value.real)
+                                                                : XXH64(value.bytes.data(), value.bytes.size(), 0);
+    const std::uint64_t words[] = {hash, 8 * i + static_cast<std::uint64_t>(value.storage), content};
+    hash = XXH64(words, sizeof words, 0);
+  }
+  return hash;
+}
+
+void Prefix::add(std::uint64_t hash) {
+  const std::uint64_t words[] = {digest, hash};
+  digest = XXH64(words, sizeof words, 0);
+  ++rows;
+}
+
+RowFormat::RowFormat(Table table, std::string origin) : table_(std::move(table)), origin_(std::move(origin)) {
+  for (const auto& column : table_.columns) {
+    all_.push_back(all_.size());
+    observed_.push_back({.label = runtime::JsonWriter().value(column.name).take() + ":"});
+  }
+  for (const auto& name : table_.key) {
+    key_.push_back(static_cast<std::size_t>(table_.find(name) - table_.columns.data()));
+    observed_[key_.back()].is_key = true;
+  }
+}
+
+bool RowFormat::observe(std::span<const Value> row) {
+  bool has_changed = false;
+  for (const auto i : all_) {
+    auto& seen = observed_[i];
+    if (row[i].storage == Value::Class::null) {
+      has_changed |= !std::exchange(seen.has_null, true);
+      continue;
+    }
+    seen.has_only_text &= row[i].storage == Value::Class::text;
+    const auto own = type_of_value(row[i], table_.columns[i], seen.is_key);
+    const auto type = common_type(seen.type.value_or(own), own, seen.has_only_text);
+    has_changed |= std::exchange(seen.type, type) != type;
+  }
+  return has_changed;
+}
+
+tables::Schema RowFormat::schema() const {
+  tables::Schema result{.engine = kEngine, .origin = origin_, .table = table_.name, .key = table_.key};
+  for (const auto i : all_) {
+    const auto& column = table_.columns[i];
+    const auto& seen = observed_[i];
+    result.columns.push_back({.name = column.name,
+                              .type = seen.type.value_or(column.hint),
+                              .is_required = column.is_required && !seen.has_null,
+                              .native_type = column.declared});
+    if (seen.is_key && (seen.has_null || seen.type == Type::other)) result.key.clear();
+  }
+  return result;
+}
+
+Result<void> RowFormat::append_columns(std::string& out, std::span<const Value> row, const std::vector<std::size_t>& indexes) const {
+  for (const auto i : indexes) {
+    out.append(i == indexes.front() ? "{" : ",").append(observed_[i].label);
+    if (const auto problem = append_json_value(out, row[i], observed_[i].type.value_or(Type::other)); !problem.empty())
+      return core::invalid_argument("the column " + quoted_name(table_.columns[i].name) + (table_.name.empty() ? "" : " of " + table_.name) + " has " +
+                                    std::string(problem) + ": correct the value, or read the column with ?query= and CAST(… AS BLOB)");
+  }
+  out += '}';
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::sqlite

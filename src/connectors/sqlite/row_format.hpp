@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Rows as JSON, and their schema. Invariant: the schema's types hold for every row that was observed, whatever the columns declare.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/sqlite/table.hpp"
+
+namespace flexi::connectors::sqlite {
+
+/// The shortest text that gives the same number, with a point or an exponent; or "Infinity" or "-Infinity".
+std::string real_text(double number);
+/// Like "\\x00ff".
+bool is_hex_bytes(std::string_view text);
+/// Stored in checkpoints. Adding a column of NULLs does not change it.
+std::uint64_t row_hash(std::span<const Value> row);
+
+/// Identifies the first rows of a scan, so that a later scan can prove that it starts with the same ones.
+struct Prefix {
+  std::uint64_t rows = 0, digest = 0;
+  void add(std::uint64_t hash);
+  friend bool operator==(const Prefix&, const Prefix&) = default;
+};
+
+class RowFormat {
+ public:
+  RowFormat(Table table, std::string origin);
+
+  /// @return whether the schema may have changed
+  bool observe(std::span<const Value> row);
+  /// A primary key that has NULLs or values of several types is left out, because it would not be unique elsewhere.
+  tables::Schema schema() const;
+  // These append an observed row or its key as a JSON object. @return invalid_argument if a value has no exact form
+  core::Result<void> append_row(std::string& out, std::span<const Value> row) const { return append_columns(out, row, all_); }
+  core::Result<void> append_key(std::string& out, std::span<const Value> row) const { return append_columns(out, row, key_); }
+
+ private:
+  struct Observed {
+    std::string label;                   ///< its name in JSON, with the colon
+    std::optional<tables::Type> type{};  ///< none: only NULLs so far
+    bool has_null = false, has_only_text = true, is_key = false;
+  };
+  core::Result<void> append_columns(std::string& out, std::span<const Value> row, const std::vector<std::size_t>& indexes) const;
+
+  Table table_;
+  std::string origin_;
+  std::vector<Observed> observed_;
+  std::vector<std::size_t> all_, key_;
+};
+
+}  // namespace flexi::connectors::sqlite

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/sqlite/sqlite.hpp"
+
+#include <filesystem>
+#include <fstream>
+
+#include "connectors/sqlite/destination.hpp"
+#include "connectors/sqlite/positions.hpp"
+#include "connectors/sqlite/sources.hpp"
+#include "formats/sqlite_header.hpp"
+#include "runtime/text/text_file.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+namespace {
+
+/// By its content, or else by its extension.
+bool is_database_path(const std::string& text) {
+  const std::filesystem::path path = runtime::expand_home(text);
+  std::error_code failed;
+  if (exists(path, failed) && !is_regular_file(path, failed)) return false;
+  std::string head(formats::kSqliteHeader.size(), ' ');
+  if (std::ifstream(path).read(head.data(), std::ssize(head)).gcount() > 0) return head == formats::kSqliteHeader;
+  const auto extension = runtime::in_lower_case(path.extension().string());
+  return text.find('*') == text.npos && (extension == ".sqlite" || extension == ".sqlite3" || extension == ".db" || extension == ".db3");
+}
+
+std::string describe_position(const std::string& checkpoint) {
+  if (const auto changes = ChangePosition::parse(checkpoint); !changes.tables.empty()) return changes.is_settled ? "after the snapshot" : "in the snapshot";
+  if (const auto cursor = CursorPosition::parse(checkpoint); cursor.ties.rows > 0) return "after " + cursor.value;
+  const auto scan = ScanPosition::parse(checkpoint);
+  return scan.is_complete ? "the end" : scan.read.rows > 0 ? "after row " + std::to_string(scan.read.rows) : "the beginning";
+}
+
+Result<std::string> reset_table(const std::string& checkpoint, const std::string& table) {
+  auto position = ChangePosition::parse(checkpoint);
+  if (!position.tables.contains(table)) return core::not_found("the source has read no table " + table);
+  position.tables[table] = {};
+  return position.str();
+}
+
+bool reads_once(const drivers::Endpoint& from) {
+  const auto options = ReadOptions::of(from);
+  return options && options.value().changes.empty() && options.value().cursor.empty();
+}
+
+}  // namespace
+
+const Connector kConnector{
+    .schemes = {"sqlite"},
+    .source = make_source,
+    .destination = make_destination,
+    .position = Connector::Position::checkpoint,
+    .describe_checkpoint = describe_position,
+    .placement = Connector::Placement::host,
+    .can_peek = true,
+    .reads_changes = [](const drivers::Endpoint& from) { return !from.option("changes").empty(); },
+    .open_database = open_database,
+    .reset_table = reset_table,
+    .claims_path = is_database_path,
+    .is_finite = reads_once,
+    .summary = "Rows of a table or query in an SQLite file, or the changes of several tables",
+    .example = "sqlite:shop.db?table=orders",
+    .guarantees = "Order is kept. Each row is read once. Each message is stored once, by a cursor row in its transaction."};
+
+}  // namespace flexi::connectors::sqlite

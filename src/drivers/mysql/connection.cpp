@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/mysql/connection.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "drivers/mysql/libmariadb.hpp"
+
+namespace flexi::drivers::mysql {
+
+using core::Result;
+using std::chrono::milliseconds;
+
+namespace {
+
+/// A slow destination can hold up a streamed result for any time, hence the time-outs.
+constexpr std::string_view kSessionSettings =
+    "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, sql_safe_updates = 0, sql_auto_is_null = 0, sql_notes = 1, "
+    "sql_select_limit = 18446744073709551615, net_write_timeout = 2147483, wait_timeout = 2147483, "
+    "sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'";
+
+/// Peeks at the server's greeting: a header of 4 bytes, the protocol, the version and a NUL, 13 further bytes, and the capabilities.
+bool greets_without_tls(int socket) {
+  constexpr char kProtocol = 10;
+  char buffer[512];
+  const std::string_view greeting(buffer, static_cast<std::size_t>(std::max<ssize_t>(::recv(socket, buffer, sizeof buffer, MSG_PEEK | MSG_DONTWAIT), 0)));
+  const auto version_end = greeting.find('\0', 5);
+  if (version_end == greeting.npos || greeting[4] != kProtocol || version_end + 15 >= greeting.size()) return false;
+  return (static_cast<unsigned char>(greeting[version_end + 15]) << 8 & CLIENT_SSL) == 0;
+}
+
+/// Limits the waits of the library calls in its scope. The library's callback has no context argument.
+class WaitLimit {
+ public:
+  WaitLimit(milliseconds timeout, const std::function<bool()>& interrupted)
+      : timeout_(timeout), interrupted_(interrupted), outer_(std::exchange(current, this)) {}
+  WaitLimit(const WaitLimit&) = delete;
+  ~WaitLimit() { current = outer_; }
+
+  /// Extends the wait for the TCP connection until the server has greeted. @param accepts false ends the attempt
+  void inspect_greeting(std::function<bool(int socket)> accepts) { accepts_greeting_ = std::move(accepts); }
+  void renew() { deadline_.reset(); }
+  bool has_expired() const { return has_expired_; }
+
+  /// @return 1: try again; 0: give up
+  static int wait(my_socket socket, my_bool is_read, int /*timeout*/) {
+    constexpr int kSliceMs = 100;
+    while (current && current->may_wait()) {
+      if (current->accepts_greeting_ && !is_read) {
+        pollfd greeted{.fd = socket, .events = POLLIN, .revents = 0};
+        if (::poll(&greeted, 1, kSliceMs) <= 0) continue;
+        if (greeted.revents & POLLERR) return 1;  // the library tries the host's next address
+        if (!current->accepts_greeting_(socket)) return 0;
+        current->accepts_greeting_ = nullptr;
+        return 1;
+      }
+      // A blocked TLS write may be reported as a read, so a "read" also ends when a full socket drains, and after each slice.
+      pollfd watched{.fd = socket, .events = POLLOUT, .revents = 0};
+      if (is_read) watched.events = ::poll(&watched, 1, 0) > 0 ? POLLIN : POLLIN | POLLOUT;
+      if (::poll(&watched, 1, kSliceMs) > 0 || is_read) return 1;
+    }
+    return 0;
+  }
+
+ private:
+  bool may_wait() {
+    const auto now = std::chrono::steady_clock::now();
+    if (!deadline_) deadline_ = now + timeout_;
+    has_expired_ = now > *deadline_ || (interrupted_ && interrupted_());
+    return !has_expired_;
+  }
+
+  static inline thread_local WaitLimit* current = nullptr;
+  milliseconds timeout_;
+  const std::function<bool()>& interrupted_;
+  WaitLimit* outer_;
+  std::function<bool(int)> accepts_greeting_;
+  std::optional<std::chrono::steady_clock::time_point> deadline_;
+  bool has_expired_ = false;
+};
+
+core::ErrorKind kind_of(unsigned number, std::string_view state) {
+  using core::ErrorKind;
+  switch (number) {
+    case ER_DBACCESS_DENIED_ERROR:
+    case ER_TABLEACCESS_DENIED_ERROR:
+    case ER_COLUMNACCESS_DENIED_ERROR:
+    case ER_SPECIFIC_ACCESS_DENIED_ERROR:
+    case ER_HOST_NOT_PRIVILEGED: return ErrorKind::permission_denied;
+    case ER_BAD_DB_ERROR:
+    case ER_NO_SUCH_TABLE: return ErrorKind::not_found;
+    case ER_PARSE_ERROR:
+    case ER_DUP_FIELDNAME:
+    case ER_BAD_FIELD_ERROR: return ErrorKind::invalid_argument;
+    default: return state == "28000" ? ErrorKind::unauthenticated : ErrorKind::unavailable;
+  }
+}
+
+std::string type_of(const MYSQL_FIELD& field) {
+  constexpr unsigned kBinaryCharset = 63;
+  const std::string sign = field.flags & UNSIGNED_FLAG ? " unsigned" : "";
+  const auto fraction = "(" + std::to_string(std::min(field.decimals, 6U)) + ")";
+  switch (field.type) {
+    case MYSQL_TYPE_TINY:
+    case MYSQL_TYPE_SHORT:
+    case MYSQL_TYPE_INT24:
+    case MYSQL_TYPE_LONG: return "int" + sign;
+    case MYSQL_TYPE_LONGLONG: return "bigint" + sign;
+    case MYSQL_TYPE_YEAR: return "year";
+    case MYSQL_TYPE_NEWDECIMAL: return "decimal(65," + std::to_string(field.decimals) + ")";
+    case MYSQL_TYPE_FLOAT: return "float";
+    case MYSQL_TYPE_DOUBLE: return "double";
+    case MYSQL_TYPE_BIT: return "bit(" + std::to_string(field.length) + ")";
+    case MYSQL_TYPE_DATE: return "date";
+    case MYSQL_TYPE_TIME: return "time" + fraction;
+    case MYSQL_TYPE_DATETIME: return "datetime" + fraction;
+    case MYSQL_TYPE_TIMESTAMP: return "timestamp" + fraction;
+    case MYSQL_TYPE_JSON: return "json";
+    default: break;
+  }
+  MARIADB_CONST_STRING format{};
+  if (mariadb_field_attr(&format, &field, MARIADB_FIELD_ATTR_FORMAT_NAME) == 0 && std::string_view(format.str, format.length) == "json") return "json";
+  return field.charsetnr == kBinaryCharset && field.type != MYSQL_TYPE_NULL ? "longblob" : "longtext";
+}
+
+}  // namespace
+
+bool is_installed() { return libmariadb.is_there(); }
+
+struct Connection::Impl {
+  std::function<bool()> interrupted;
+  std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle{nullptr, mysql_close};
+  unsigned error_number = 0;
+  std::string sql_state;
+  bool is_broken = false;
+
+  core::Error failure(const WaitLimit& limit) { return failure(limit, mysql_errno(handle.get()), mysql_sqlstate(handle.get()), mysql_error(handle.get())); }
+
+  core::Error failure(const WaitLimit& limit, unsigned number, const char* state, const char* message) {
+    error_number = number;
+    sql_state = state;
+    is_broken |= limit.has_expired() || number == 0 || (number >= CR_MIN_ERROR && number <= CR_MAX_ERROR) || sql_state.starts_with("08");
+    auto error = core::unavailable(limit.has_expired() ? "the server did not answer in time" : number == 0 ? "the connection was closed" : message);
+    if (is_broken) error.sent = core::Sent::maybe;
+    else error.kind = kind_of(number, sql_state);
+    return error;
+  }
+
+  Result<void> connect(const Login& login, bool uses_tls) {
+    handle.reset(mysql_init(nullptr));
+    if (!handle) return core::unavailable("libmariadb could not be initialised");
+    is_broken = false;
+    const auto set = [this](mysql_option option, const void* value) { mysql_options(handle.get(), option, value); };
+    const unsigned protocol = MYSQL_PROTOCOL_TCP, connect_seconds = 3, sends_local_files = 0;
+    const my_bool enforces = uses_tls ? 1 : 0, verifies = login.sslmode == "verify-full" ? 1 : 0;
+    set(MYSQL_OPT_PROTOCOL, &protocol);
+    set(MYSQL_OPT_CONNECT_TIMEOUT, &connect_seconds);
+    set(MYSQL_OPT_LOCAL_INFILE, &sends_local_files);
+    set(MYSQL_SET_CHARSET_NAME, "utf8mb4");
+    set(MARIADB_OPT_IO_WAIT, reinterpret_cast<const void*>(&WaitLimit::wait));
+    set(MYSQL_OPT_SSL_ENFORCE, &enforces);
+    set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
+    if (uses_tls && !login.sslrootcert.empty()) set(MYSQL_OPT_SSL_CA, login.sslrootcert.c_str());
+    if (uses_tls && !login.sslcert.empty()) set(MYSQL_OPT_SSL_CERT, login.sslcert.c_str());
+    if (uses_tls && !login.sslkey.empty()) set(MYSQL_OPT_SSL_KEY, login.sslkey.c_str());
+    WaitLimit limit(kTimeout, interrupted);
+    // If TLS is requested and not offered, the library continues without it, but caching_sha2_password logs in as if it had it.
+    const bool requires_tls = uses_tls && (login.sslmode != "prefer" || !login.sslcert.empty());
+    bool lacks_tls = false;
+    limit.inspect_greeting([&](int socket) {
+      lacks_tls = greets_without_tls(socket);
+      if (lacks_tls && !requires_tls) handle->options.use_ssl = 0;
+      return !lacks_tls || !requires_tls;
+    });
+    const bool is_connected =
+        mysql_real_connect(handle.get(), login.host.c_str(), login.user.c_str(), login.password.c_str(), login.database.c_str(), login.port, nullptr, 0) !=
+        nullptr;
+    if (requires_tls && (is_connected ? !mysql_get_ssl_cipher(handle.get()) : lacks_tls))
+      return core::unavailable("the server offers no TLS: enable it there, or remove the address's ssl options");
+    if (!is_connected) return failure(limit);
+    // Otherwise a TLS read blocks without calling WaitLimit::wait().
+    const int socket = mysql_get_socket(handle.get());
+    ::fcntl(socket, F_SETFL, ::fcntl(socket, F_GETFL) | O_NONBLOCK);
+    return core::ok();
+  }
+};
+
+Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Connection::~Connection() = default;
+
+Result<std::unique_ptr<Connection>> Connection::open(const Login& login, std::function<bool()> interrupted) {
+  auto impl = std::make_unique<Impl>();
+  impl->interrupted = std::move(interrupted);
+  auto ready = impl->connect(login, login.sslmode != "disable");
+  if (!ready && login.sslmode == "prefer" && impl->error_number == CR_SSL_CONNECTION_ERROR) ready = impl->connect(login, false);
+  std::unique_ptr<Connection> connection(new Connection(std::move(impl)));
+  if (ready) ready = connection->execute(kSessionSettings);
+  if (ready) return connection;
+  ready.error().sent = core::Sent::no;
+  return std::move(ready).error();
+}
+
+Result<void> Connection::send(std::string_view sql, milliseconds timeout) {
+  if (impl_->is_broken) return core::unavailable("the connection was closed");
+  WaitLimit limit(timeout, impl_->interrupted);
+  if (mysql_send_query(impl_->handle.get(), sql.data(), sql.size()) != 0) return impl_->failure(limit);
+  return core::ok();
+}
+
+Result<void> Connection::receive(milliseconds timeout, const RowHandler& handle) {
+  auto* session = impl_->handle.get();
+  WaitLimit limit(timeout, impl_->interrupted);
+  if (mysql_read_query_result(session) != 0) return impl_->failure(limit);
+  std::vector<Cell> cells(mysql_field_count(session));
+  if (cells.empty()) return core::ok();
+  const std::unique_ptr<MYSQL_RES, void (*)(MYSQL_RES*)> result(mysql_use_result(session), mysql_free_result);
+  if (!result) return impl_->failure(limit);
+  while (const auto* row = mysql_fetch_row(result.get())) {
+    const auto* lengths = mysql_fetch_lengths(result.get());
+    for (std::size_t i = 0; i < cells.size(); ++i) cells[i] = row[i] ? Cell(std::in_place, row[i], lengths[i]) : std::nullopt;
+    if (handle && !handle(cells)) {
+      ::shutdown(mysql_get_socket(session), SHUT_RDWR);  // freeing the result would otherwise read the rest of it
+      impl_->is_broken = true;
+      return core::ok();
+    }
+    limit.renew();
+  }
+  if (mysql_errno(session) != 0 || limit.has_expired()) return impl_->failure(limit);
+  return core::ok();
+}
+
+Result<void> Connection::stream(std::string_view sql, const RowHandler& handle, milliseconds idle_timeout) {
+  FLEXI_TRY(send(sql, idle_timeout));
+  return receive(idle_timeout, handle);
+}
+
+Result<void> Connection::execute(std::string_view sql, milliseconds timeout) { return stream(sql, {}, timeout); }
+
+Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {
+  Rows rows;
+  const auto collect = [&rows](std::span<const Cell> cells) {
+    auto& row = rows.emplace_back();
+    for (const auto& cell : cells) row.emplace_back(cell.value_or(""));
+    return true;
+  };
+  FLEXI_TRY(stream(sql, collect, timeout));
+  return rows;
+}
+
+Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
+  WaitLimit limit(kTimeout, impl_->interrupted);
+  const std::unique_ptr<MYSQL_STMT, my_bool (*)(MYSQL_STMT*)> owner(mysql_stmt_init(impl_->handle.get()), mysql_stmt_close);
+  auto* statement = owner.get();
+  if (!statement) return impl_->failure(limit);
+  if (mysql_stmt_prepare(statement, sql.data(), sql.size()) != 0)
+    return impl_->failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement));
+  std::vector<ResultColumn> columns;
+  for (const auto& field : std::span(mariadb_stmt_fetch_fields(statement), mysql_stmt_field_count(statement)))
+    columns.push_back({.name = field.name, .type = type_of(field)});
+  return columns;
+}
+
+Result<void> Connection::send_command(std::uint8_t command, std::string_view payload) {
+  auto* session = impl_->handle.get();
+  WaitLimit limit(kTimeout, impl_->interrupted);
+  if (session->methods->db_command(session, static_cast<enum_server_command>(command), payload.data(), payload.size(), 1, nullptr) != 0)
+    return impl_->failure(limit);
+  return core::ok();
+}
+
+Result<std::string_view> Connection::read_packet(milliseconds timeout) {
+  WaitLimit limit(timeout, impl_->interrupted);
+  const auto size = mysql_net_read_packet(impl_->handle.get());
+  if (static_cast<unsigned>(size) == packet_error) return impl_->failure(limit);
+  return std::string_view(reinterpret_cast<const char*>(impl_->handle->net.read_pos), size);
+}
+
+std::uint64_t Connection::affected_rows() const { return mysql_affected_rows(impl_->handle.get()); }
+unsigned Connection::warning_count() const { return mysql_warning_count(impl_->handle.get()); }
+unsigned Connection::error_number() const { return impl_->error_number; }
+const std::string& Connection::sql_state() const { return impl_->sql_state; }
+bool Connection::is_broken() const { return impl_->is_broken; }
+bool Connection::is_mariadb() const { return mariadb_connection(impl_->handle.get()) != 0; }
+unsigned long Connection::server_version() const { return mysql_get_server_version(impl_->handle.get()); }
+
+bool Connection::is_alive() const { return !impl_->is_broken && !has_input(); }
+
+bool Connection::has_input() const {
+  pollfd watched{.fd = mysql_get_socket(impl_->handle.get()), .events = POLLIN, .revents = 0};
+  return ::poll(&watched, 1, 0) != 0;
+}
+
+}  // namespace flexi::drivers::mysql

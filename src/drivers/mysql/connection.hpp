@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Invariant: whatever the server's defaults, a session has utf8mb4, UTC, autocommit and a strict sql_mode that accepts zero dates.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/result.hpp"
+
+namespace flexi::drivers::mysql {
+
+struct Login {
+  std::string host{};
+  std::uint16_t port = 3306;
+  std::string user{}, password{}, database{};
+  std::string sslmode = "prefer";  ///< disable, prefer, require or verify-full
+  std::string sslrootcert{}, sslcert{}, sslkey{};
+};
+
+/// The server's text of a value. None: NULL.
+using Cell = std::optional<std::string_view>;
+/// A small result, in which NULL is empty.
+using Rows = std::vector<std::vector<std::string>>;
+
+struct ResultColumn {
+  std::string name;
+  std::string type;  ///< one that holds its values, written as in information_schema: "decimal(10,2)"
+};
+
+bool is_installed();
+
+/// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is broken.
+/// Lifetime/threads: one thread at a time
+class Connection {
+ public:
+  /// The cells are valid during the call. @return whether to continue; stopping breaks the connection
+  using RowHandler = std::function<bool(std::span<const Cell> row)>;
+  static constexpr std::chrono::milliseconds kTimeout{4'000};
+
+  /// @param interrupted polled ten times a second during every wait of this connection; true ends the wait
+  static core::Result<std::unique_ptr<Connection>> open(const Login& login, std::function<bool()> interrupted = {});
+  ~Connection();
+
+  /// Each call takes one statement.
+  core::Result<Rows> query(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
+  core::Result<void> execute(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
+  /// Holds one row in memory at a time. @param idle_timeout applies to each row
+  core::Result<void> stream(std::string_view sql, const RowHandler& handle, std::chrono::milliseconds idle_timeout);
+  /// The halves of execute(), between which the caller can prepare the next statement.
+  core::Result<void> send(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
+  core::Result<void> receive(std::chrono::milliseconds timeout = kTimeout, const RowHandler& handle = {});
+  /// Does not run the query.
+  core::Result<std::vector<ResultColumn>> columns_of(std::string_view sql);
+
+  /// Sends a command of the client/server protocol, and reads no answer.
+  core::Result<void> send_command(std::uint8_t command, std::string_view payload);
+  /// @return a whole packet with its status byte, valid until the next call; an error packet is an Error
+  core::Result<std::string_view> read_packet(std::chrono::milliseconds timeout);
+  /// Whether the socket is readable. The library may have buffered input besides.
+  bool has_input() const;
+
+  /// Of the last statement.
+  std::uint64_t affected_rows() const;
+  unsigned warning_count() const;
+  /// Of the last call that failed.
+  unsigned error_number() const;
+  const std::string& sql_state() const;
+
+  bool is_broken() const;
+  /// Also notices that the server has closed an idle connection.
+  bool is_alive() const;
+  bool is_mariadb() const;
+  /// 8.4.2 is 80402.
+  unsigned long server_version() const;
+
+ private:
+  struct Impl;
+  explicit Connection(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace flexi::drivers::mysql

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/result.hpp"
+#include "formats/avro/json_tree.hpp"
+#include "formats/file_writer.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "tables/inference.hpp"
+#include "tables/parsed_schemas.hpp"
+
+namespace flexi::formats::avro {
+
+/// A parsed record that is to be written.
+struct Row {
+  const JsonValue* value = nullptr;
+  const tables::Schema* table = nullptr;        ///< null: it has no declared types
+  const runtime::CellOptions* cells = nullptr;  ///< null: its strings are not CSV cells
+};
+
+class RowParser {
+ public:
+  /// @return a view of the record, valid until the next call; invalid_argument
+  core::Result<Row> parse(const FileRecord& record);
+
+ private:
+  JsonTree tree_;
+  tables::ParsedSchemas schemas_;
+  runtime::CellOptions cells_;
+};
+
+/// What a CSV cell means.
+class Cell {
+ public:
+  Cell(const JsonValue& cell, const runtime::CellOptions& options);
+  tables::Type type() const { return inferred_.type.type; }
+  /// Views this object.
+  JsonValue value() const;
+
+ private:
+  const JsonValue& cell_;
+  tables::InferredValue inferred_;
+};
+
+}  // namespace flexi::formats::avro

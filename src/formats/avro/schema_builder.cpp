@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/avro/schema_builder.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "formats/avro/scalar_types.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::formats::avro {
+
+namespace {
+
+// Together, these keep a schema below kMaxSchemaBytes.
+constexpr std::size_t kMaxTopFields = 2'000, kMaxNestedFields = 256, kMaxFieldNameBytes = 255, kMaxNestedBytes = 1 << 20, kBytesPerType = 250;
+constexpr int kMaxShapeDepth = 12;
+
+std::string valid_name(std::string_view name) {
+  std::string valid = name.empty() || std::isdigit(static_cast<unsigned char>(name.front())) ? "_" : "";
+  for (const unsigned char c : name)
+    if ((c & 0xc0) != 0x80) valid += c < 0x80 && std::isalnum(c) ? static_cast<char>(c) : '_';
+  return valid;
+}
+
+/// A database's JSON column holds documents of any form, whereas a file's has records and lists.
+bool holds_documents(const tables::Schema& table, const tables::Column& column) {
+  return column.type == tables::Type::json && (column.native_type == "json" || (table.engine != "avro" && table.engine != "parquet"));
+}
+
+}  // namespace
+
+/// What has been seen at one place in the rows.
+struct SchemaBuilder::Shape {
+  std::string json_name{}, earlier_name{};
+  const Type* earlier = nullptr;
+  ScalarTypes scalars{};
+  std::unique_ptr<Shape> items{};
+  bool has_objects = false, needs_json_text = false;
+  std::vector<std::unique_ptr<Shape>> fields{};
+  std::map<std::string_view, Shape*> by_name{};
+
+  Shape& item_shape() {
+    if (!items) items = std::make_unique<Shape>();
+    return *items;
+  }
+};
+
+SchemaBuilder::SchemaBuilder(Rows rows, SchemaPtr earlier) : rows_(rows), earlier_(std::move(earlier)), root_(std::make_unique<Shape>()) {
+  if (earlier_) adopt(*root_, earlier_->root());
+}
+
+SchemaBuilder::~SchemaBuilder() = default;
+
+void SchemaBuilder::adopt(Shape& shape, const Type& type) {
+  if (type.kind == Kind::choice) shape.earlier = &type;
+  for (const auto* branch : type.branches) adopt(shape, *branch);
+  if (type.kind == Kind::array) adopt(shape.item_shape(), *type.items);
+  shape.has_objects |= type.kind == Kind::record;
+  for (const auto& field : type.fields) {
+    auto& part = field_of(shape, field.json_name);
+    part.earlier_name = field.name;
+    adopt(part, *field.type);
+  }
+}
+
+SchemaBuilder::Shape& SchemaBuilder::field_of(Shape& shape, std::string_view name) {
+  if (const auto found = shape.by_name.find(name); found != shape.by_name.end()) return *found->second;
+  auto& field = *shape.fields.emplace_back(std::make_unique<Shape>());
+  field.json_name = name;
+  shape.by_name.emplace(field.json_name, &field);
+  if (&shape != root_.get()) nested_bytes_ += kBytesPerType + 2 * name.size();
+  return field;
+}
+
+bool SchemaBuilder::has_room(const Shape& shape, const JsonValue& object, std::size_t max_fields) {
+  names_.clear();
+  for (const auto& member : object) names_.push_back(member.name);
+  if (std::ranges::equal(names_, shape.fields, [](auto name, const auto& field) { return name == field->json_name; })) return true;
+  std::ranges::sort(names_);
+  if (std::ranges::adjacent_find(names_) != names_.end()) return false;
+  std::erase_if(names_, [&shape](auto name) { return shape.by_name.contains(name); });
+  return names_.empty() ||
+         (shape.fields.size() + names_.size() <= max_fields && std::ranges::all_of(names_, [](auto name) { return name.size() <= kMaxFieldNameBytes; }));
+}
+
+core::Result<void> SchemaBuilder::add(const Row& row) {
+  if (row.value->kind != JsonValue::Kind::object)
+    return core::invalid_argument("an Avro schema can be derived only from JSON objects: wrap the value with a step");
+  if (!has_room(*root_, *row.value, kMaxTopFields))
+    return core::invalid_argument("a derived Avro schema has at most 2,000 fields, with distinct names of at most 255 bytes: remove fields, or nest them");
+  for (const auto& member : *row.value) {
+    auto& field = field_of(*root_, member.name);
+    const auto* column = row.table ? row.table->find(member.name) : nullptr;
+    if (column && !field.earlier && holds_documents(*row.table, *column)) field.needs_json_text = true;
+    observe(field, member, {.column = column, .cells = row.cells, .depth = 1});
+  }
+  return core::ok();
+}
+
+void SchemaBuilder::observe(Shape& shape, const JsonValue& value, Context context) {
+  if (shape.needs_json_text || (shape.earlier && encoder_.encode(*shape.earlier, value, Fit::exact, context.cells, scratch_.erase()))) return;
+  const auto* column = context.column;
+  if (column && context.depth == 1) (column->is_array ? shape.item_shape() : shape).scalars.declare(*column);
+  const bool is_full = nested_bytes_ > kMaxNestedBytes, is_too_deep = context.depth > kMaxShapeDepth;
+  if (value.kind == JsonValue::Kind::array) {
+    shape.needs_json_text = is_too_deep || (is_full && !shape.items);
+    if (shape.needs_json_text) return;
+    if (!shape.items) nested_bytes_ += kBytesPerType;
+    auto& items = shape.item_shape();
+    for (const auto& item : value) observe(items, item, {.column = column, .depth = context.depth + 1});
+  } else if (value.kind == JsonValue::Kind::object) {
+    shape.needs_json_text = is_too_deep || !has_room(shape, value, is_full ? 0 : kMaxNestedFields);
+    if (shape.needs_json_text) return;
+    shape.has_objects = true;
+    for (const auto& member : value) observe(field_of(shape, member.name), member, {.depth = context.depth + 1});
+  } else if (context.cells && value.kind == JsonValue::Kind::string) {
+    const Cell cell(value, *context.cells);
+    shape.scalars.add(cell.value(), cell.type(), true);
+  } else {
+    shape.scalars.add(value, column ? column->type : tables::Type::other, false);
+  }
+  shape.needs_json_text = !shape.scalars.is_representable();
+}
+
+std::string SchemaBuilder::union_json(const Shape& shape, const std::string& space) const {
+  std::vector<Branch> branches{{.kind = Kind::null, .json = R"("null")"}};
+  const auto add = [&branches](Branch branch) {
+    if (std::ranges::count(branches, branch.kind, &Branch::kind) == 0) branches.push_back(std::move(branch));
+  };
+  if (shape.earlier)
+    for (const auto* branch : shape.earlier->branches)
+      if (branch->kind != Kind::array && branch->kind != Kind::record) add({.kind = branch->kind, .json = std::string(branch->definition->json)});
+  if (shape.earlier || !shape.needs_json_text) {
+    if (shape.items) add({.kind = Kind::array, .json = R"({"type":"array","items":)" + union_json(*shape.items, space + ".item") + "}"});
+    if (shape.has_objects) add({.kind = Kind::record, .json = record_json(shape, space)});
+  }
+  if (shape.needs_json_text) {
+    add({.kind = Kind::string, .json = R"({"type":"string",")" + std::string(kJsonProperty) + R"(":true})"});
+  } else {
+    for (auto& branch : shape.scalars.branches(rows_ == Rows::sample)) add(std::move(branch));
+  }
+  runtime::JsonWriter json;
+  json.begin_array();
+  for (const auto& branch : branches) json.raw(branch.json);
+  return json.end_array().take();
+}
+
+/// A nested record is named after its field's position, which is unique and never changes.
+std::string SchemaBuilder::record_json(const Shape& shape, const std::string& space) const {
+  std::set<std::string> taken;
+  runtime::JsonWriter json;
+  json.begin_object().field("type", "record").field("name", "Record").field("namespace", space).key("fields").begin_array();
+  for (const auto& field : shape.fields) {
+    const auto position = std::to_string(taken.size() + 1);
+    auto name = field->earlier_name.empty() ? valid_name(field->json_name) : field->earlier_name;
+    while (taken.contains(name) || (field->earlier_name.empty() && name != field->json_name && shape.by_name.contains(name))) name += "_" + position;
+    taken.insert(name);
+    json.begin_object().field("name", name).key("type").raw(union_json(*field, std::string(space).append(".f").append(position))).key("default").raw("null");
+    if (name != field->json_name) json.field(kNameProperty, field->json_name);
+    json.end_object();
+  }
+  return json.end_array().end_object().take();
+}
+
+core::Result<SchemaPtr> SchemaBuilder::build() const { return Schema::parse(record_json(*root_, std::string(kDerivedNamespace))); }
+
+}  // namespace flexi::formats::avro

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/avro/table_schema.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace flexi::formats::avro {
+
+namespace {
+
+constexpr std::string_view kSchemaObject = "avro schema";
+
+tables::Type common_type_of(const Type& type) {
+  using Common = tables::Type;
+  if (type.per_second > 1'000'000) return Common::text;  // databases would round nanoseconds
+  switch (type.logical) {
+    case Logical::decimal:
+    case Logical::big_decimal: return Common::decimal;
+    case Logical::uuid: return Common::uuid;
+    case Logical::date: return Common::date;
+    case Logical::time: return Common::time;
+    case Logical::timestamp: return Common::timestamptz;
+    case Logical::local_timestamp: return Common::timestamp;
+    case Logical::duration:
+    case Logical::json: return Common::json;
+    case Logical::none: break;
+  }
+  switch (type.kind) {
+    case Kind::boolean: return Common::boolean;
+    case Kind::int32:
+    case Kind::int64: return Common::integer;
+    case Kind::float32:
+    case Kind::float64: return Common::real;
+    case Kind::bytes:
+    case Kind::fixed: return Common::bytes;
+    case Kind::string:
+    case Kind::enumeration: return Common::text;
+    default: return Common::json;
+  }
+}
+
+/// Spells types as Parquet's option `types` does, so that nested values keep theirs: list(struct("total":decimal(9,2))).
+class TypeNotation {
+ public:
+  std::string of(const Type& optional) {
+    constexpr std::size_t kMaxLevels = 12, kMaxBytes = 1 << 20;  // a named type may be used many times
+    const auto& type = optional.without_null();
+    if (!type.items && type.fields.empty()) return type.kind == Kind::choice && open_.empty() ? "union" : of_scalar(type);
+    if (open_.size() == kMaxLevels || bytes_ > kMaxBytes || std::ranges::count(open_, &type) > 0) return "json";
+    open_.push_back(&type);
+    std::string text = type.items ? (type.kind == Kind::array ? "list(" : "map(text,") + of(*type.items) : "struct(";
+    for (const auto& field : type.fields) {
+      text += &field == type.fields.data() ? "\"" : ",\"";
+      for (const char c : field.json_name) text.append(c == '"' ? 2 : 1, c);
+      text.append("\":").append(of(*field.type));
+    }
+    open_.pop_back();
+    bytes_ += text.size();
+    return text + ")";
+  }
+
+ private:
+  static std::string of_scalar(const Type& type) {
+    const std::string unit = type.per_second > 1'000'000 ? "_ns" : "";
+    if (type.logical == Logical::timestamp) return "timestamptz" + unit;
+    if (type.logical == Logical::local_timestamp) return "timestamp" + unit;
+    switch (common_type_of(type)) {
+      case tables::Type::integer: return type.kind == Kind::int32 ? "int32" : "int64";
+      case tables::Type::text: return "text";
+      case tables::Type::bytes: return "bytes";
+      case tables::Type::time: return "time";
+      case tables::Type::json: return "json";
+      default: return type.str();
+    }
+  }
+
+  std::vector<const Type*> open_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+std::string table_schema_of(const Schema& schema) {
+  const auto& record = schema.root().without_null();
+  if (record.kind != Kind::record) return {};
+  tables::Schema table{.engine = "avro", .table = record.name.substr(record.name.rfind('.') + 1)};
+  TypeNotation notation;
+  for (const auto& field : record.fields) {
+    const auto& type = field.type->without_null();
+    if (type.is_nullable() && type.branches.size() < 2) continue;  // always null, so a later version decides its type
+    const bool is_array = type.kind == Kind::array && common_type_of(type.items->without_null()) != tables::Type::json;
+    const auto& element = is_array ? type.items->without_null() : type;
+    // No column is required, because a later version may drop its field.
+    table.columns.push_back({.name = std::string(field.json_name), .type = common_type_of(element), .is_array = is_array, .native_type = notation.of(type)});
+  }
+  if (!schema.has_references()) table.objects.push_back({.kind = std::string(kSchemaObject), .name = record.name, .definition = std::string(schema.text())});
+  return table.str();
+}
+
+std::string_view original_schema(const tables::Schema* table) {
+  return table && !table->objects.empty() && table->objects.front().kind == kSchemaObject ? table->objects.front().definition : std::string_view();
+}
+
+}  // namespace flexi::formats::avro

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/avro/text_forms.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "drivers/changes/debezium/times.hpp"
+#include "runtime/text/hex.hpp"
+
+namespace flexi::formats::avro {
+
+using drivers::changes::Instant;
+using drivers::changes::kSecondsPerDay;
+
+namespace {
+
+constexpr std::array<std::size_t, 4> kUuidDashes{8, 13, 18, 23};
+
+std::optional<std::string> parse_hex(std::string_view digits) {
+  std::string bytes;
+  for (; digits.size() >= 2; digits.remove_prefix(2)) {
+    unsigned byte = 0;
+    if (std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr != digits.data() + 2) break;
+    bytes += static_cast<char>(byte);
+  }
+  return digits.empty() ? std::optional(bytes) : std::nullopt;
+}
+
+}  // namespace
+
+std::string temporal_text(std::int64_t count, Logical type, std::int64_t per_second) {
+  if (type == Logical::time) return count >= 0 && count < kSecondsPerDay * per_second ? drivers::changes::time_text(count, per_second) : "";
+  auto text = type == Logical::date ? Instant{.seconds = count * kSecondsPerDay}.date() : Instant::of(count, per_second).timestamp(type == Logical::timestamp);
+  if (text.ends_with("infinity")) text.clear();
+  return text;
+}
+
+std::optional<std::int64_t> temporal_count(std::string_view text, Logical type, std::int64_t per_second) {
+  const auto colon = text.find(':');
+  const bool has_zone = text.find_first_of("Z+-", colon) != text.npos;
+  if ((colon == text.npos) != (type == Logical::date) || has_zone != (type == Logical::timestamp) || text.find('-') < 4) return std::nullopt;
+  const auto instant = type == Logical::time ? Instant::parse("1970-01-01T" + std::string(text)) : Instant::parse(text);
+  if (!instant || (type == Logical::time && (instant->seconds < 0 || instant->seconds >= kSecondsPerDay))) return std::nullopt;
+  if (type == Logical::date) return instant->date() == text ? std::optional(instant->seconds / kSecondsPerDay) : std::nullopt;
+  const auto unit = drivers::changes::kNanosPerSecond / per_second;
+  const auto count = static_cast<__int128_t>(instant->seconds) * per_second + instant->nanos / unit;
+  if (instant->nanos % unit != 0 || count < INT64_MIN || count > INT64_MAX) return std::nullopt;
+  return static_cast<std::int64_t>(count);
+}
+
+std::optional<std::string> parse_bytes(std::string_view text) { return text.starts_with("\\x") ? parse_hex(text.substr(2)) : std::nullopt; }
+
+std::optional<std::string> parse_default_bytes(std::string_view text) {
+  std::string bytes;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const auto lead = static_cast<unsigned char>(text[at]);
+    if (lead > 0xc3) return std::nullopt;
+    bytes += static_cast<char>(lead < 0x80 ? lead : lead << 6 | (text[++at] & 0x3f));
+  }
+  return bytes;
+}
+
+std::string uuid_text(std::string_view bytes) {
+  auto text = runtime::to_hex(bytes);
+  for (const auto at : kUuidDashes) text.insert(at, 1, '-');
+  return text;
+}
+
+std::optional<std::string> parse_uuid(std::string_view text) {
+  if (text.size() != 36 || std::ranges::any_of(kUuidDashes, [text](auto at) { return text[at] != '-'; })) return std::nullopt;
+  std::string digits(text);
+  return std::erase(digits, '-') == kUuidDashes.size() ? parse_hex(digits) : std::nullopt;
+}
+
+}  // namespace flexi::formats::avro

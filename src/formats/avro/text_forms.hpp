@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The types that JSON has as strings, in the forms of tables::Type.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "formats/avro/schema.hpp"
+
+namespace flexi::formats::avro {
+
+inline constexpr std::array<std::string_view, 3> kDurationParts{"months", "days", "milliseconds"};
+
+/// Of a date, a time or a timestamp. Empty: it is outside the day, or millions of years away.
+std::string temporal_text(std::int64_t count, Logical type, std::int64_t per_second);
+/// None if the text is not ISO 8601, would be rounded, or has or lacks a zone contrary to the type.
+std::optional<std::int64_t> temporal_count(std::string_view text, Logical type, std::int64_t per_second);
+
+/// @param text such as \x00ff
+std::optional<std::string> parse_bytes(std::string_view text);
+/// A default in a schema has one character for each byte.
+std::optional<std::string> parse_default_bytes(std::string_view text);
+
+std::string uuid_text(std::string_view bytes);
+std::optional<std::string> parse_uuid(std::string_view text);
+
+}  // namespace flexi::formats::avro

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "core/result.hpp"
+#include "formats/encode_options.hpp"
+
+namespace flexi::formats {
+
+/// A record, with the fields of core::Outgoing that decide its types.
+struct FileRecord {
+  std::string_view value{};
+  std::string_view schema{};
+  bool is_csv_row = false;
+  std::string_view cell_format{};
+};
+
+/// Receives a file's bytes in order. Its errors are never invalid_argument.
+using ByteSink = std::function<core::Result<void>(std::string_view bytes)>;
+
+/// Writes one whole file in bounded memory. The same records give the same rejections, but not necessarily the same bytes.
+/// Lifetime/threads: one thread at a time
+class FileWriter {
+ public:
+  virtual ~FileWriter() = default;
+  /// Takes the option `types`, before the first record. @return invalid_argument
+  virtual core::Result<void> fix_types(std::string_view /*text*/) { return core::invalid_argument(kTypesNotTaken); }
+  /// @return invalid_argument: this record is left out, and others may follow. After any other error the file must be discarded
+  virtual core::Result<void> add(const FileRecord& record) = 0;
+  /// Writes the rest, which may be everything and take long. If no record was accepted, the sink gets nothing.
+  virtual core::Result<void> finish() = 0;
+  /// core::Destination::escaped_cells()
+  virtual std::uint64_t escaped_cells() const { return 0; }
+};
+
+/// A writer of any format. It does no work until the first record, so it also serves to validate an address.
+/// @param path its extensions decide `format=auto`, and the compression of a text format
+/// @return invalid_argument, also if the format's library is not installed
+core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& options, std::string_view path, ByteSink sink);
+
+}  // namespace flexi::formats

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/conversion.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "formats/parquet/times.hpp"
+#include "runtime/text/cell_values.hpp"
+
+namespace flexi::formats::parquet {
+
+static_assert(std::endian::native == std::endian::little, "values are the first bytes of a Wide");
+
+namespace {
+
+int nibble_of(char c) { return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1; }
+
+std::optional<Wide> uuid_bits(std::string_view text) {
+  if (text.size() != 36) return std::nullopt;
+  __uint128_t bits = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const bool is_dash = i == 8 || i == 13 || i == 18 || i == 23;
+    if (is_dash ? text[i] != '-' : nibble_of(text[i]) < 0) return std::nullopt;
+    if (!is_dash) bits = bits << 4 | static_cast<unsigned>(nibble_of(text[i]));
+  }
+  return static_cast<Wide>(bits ^ kUuidSignBit);
+}
+
+std::optional<Wide> string_bits(Kind kind, std::string_view text) {
+  if (kind == Kind::uuid) return uuid_bits(text);
+  const auto moment = Moment::parse(text);
+  if (!moment) return std::nullopt;
+  const auto ticks = [&](Kind micros, Kind nanos) { return kind == micros ? moment->micro_ticks() : kind == nanos ? moment->nano_ticks() : std::nullopt; };
+  switch (moment->form) {
+    case Moment::Form::time: return ticks(Kind::time, Kind::time_ns);
+    case Moment::Form::local: return ticks(Kind::timestamp, Kind::timestamp_ns);
+    case Moment::Form::utc: return ticks(Kind::timestamptz, Kind::timestamptz_ns);
+    default: return kind == Kind::date ? std::optional(moment->seconds / kSecondsPerDay) : std::nullopt;
+  }
+}
+
+std::optional<Wide> number_bits(const ColumnType& type, std::string_view text) {
+  if (type.kind == Kind::decimal) return Number::of(text).scaled(type.precision, type.scale);
+  if (type.kind < Kind::int8 || type.kind > Kind::uint64) return std::nullopt;
+  const auto number = Number::of(text).scaled(kMaxDecimalDigits, 0);
+  const auto range = Wide{1} << 8 * type.value_bytes(), least = type.kind <= Kind::int64 ? -range / 2 : 0;
+  return number && *number >= least && *number < least + range ? number : std::nullopt;
+}
+
+bool fits_list(const ColumnType& type, const Token& array, Conversion conversion) {
+  for (const auto* element = array.first(); element != array.next(); element = element->next())
+    if (!fits(type.children[0], *element, conversion)) return false;
+  return true;
+}
+
+bool fits_struct(const ColumnType& type, const Token& object, Conversion conversion) {
+  std::vector<bool> seen(type.children.size());
+  std::size_t field = 0;
+  for (const auto* member = object.first(); member != object.next(); member = member->next()) {
+    field = type.find_field(member->name, field);
+    if (field == seen.size() || seen[field] || !fits(type.children[field], *member, conversion)) return false;
+    seen[field++] = true;
+  }
+  return true;
+}
+
+bool fits_map(const ColumnType& type, const Token& object, Conversion conversion) {
+  std::set<std::pair<Wide, std::string_view>> keys;
+  for (const auto* member = object.first(); member != object.next(); member = member->next()) {
+    const auto key = key_token(type.children[0], member->name);
+    if (!fits(type.children[0], key, Conversion::exact) || !fits(type.children[1], *member, conversion)) return false;
+    const auto bits = bits_of(type.children[0], key);
+    if (!keys.emplace(bits.value_or(0), bits ? "" : key.text).second) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<Wide> bits_of(const ColumnType& type, const Token& value) {
+  if (type.kind == Kind::float32 || type.kind == Kind::float64) {
+    if (value.is != Token::Is::number && value.text != "NaN" && value.text != "Infinity" && value.text != "-Infinity") return std::nullopt;
+    return type.kind == Kind::float32 ? real_bits<float>(value.text) : real_bits<double>(value.text);
+  }
+  if (value.is == Token::Is::number) return number_bits(type, value.text);
+  if (value.is == Token::Is::string) return string_bits(type.kind, value.text);
+  if (value.is == Token::Is::boolean && type.kind == Kind::boolean) return Wide{value.text == "true"};
+  return std::nullopt;
+}
+
+bool fits(const ColumnType& type, const Token& value, Conversion conversion) {
+  if (value.is == Token::Is::null) return true;
+  const auto text = value.text;
+  if (value.is == Token::Is::number && conversion == Conversion::exact) {
+    if (type.kind == Kind::float32) return survives_as<float>(text, Printed::any_length);
+    if (type.kind == Kind::float64) return survives_as<double>(text, Printed::any_length);
+  }
+  switch (type.kind) {
+    case Kind::json: return true;
+    case Kind::text: return value.is == Token::Is::string || conversion == Conversion::requested;
+    case Kind::bytes: return text.starts_with("\\x") && text.size() % 2 == 0 && std::ranges::all_of(text.substr(2), [](char c) { return nibble_of(c) >= 0; });
+    case Kind::list: return value.is == Token::Is::array && fits_list(type, value, conversion);
+    case Kind::structure: return value.is == Token::Is::object && fits_struct(type, value, conversion);
+    case Kind::map: return value.is == Token::Is::object && fits_map(type, value, conversion);
+    default: return bits_of(type, value).has_value();
+  }
+}
+
+void append_bytes_of(std::string& out, std::string_view text) {
+  for (std::size_t i = 2; i + 1 < text.size(); i += 2) out += static_cast<char>(nibble_of(text[i]) * 16 + nibble_of(text[i + 1]));
+}
+
+Token key_token(const ColumnType& key, std::string_view name) {
+  if (key.kind == Kind::boolean && (name == "true" || name == "false")) return {.is = Token::Is::boolean, .text = name};
+  return {.is = key.value_bytes() > 0 && runtime::is_json_number(name) ? Token::Is::number : Token::Is::string, .text = name};
+}
+
+}  // namespace flexi::formats::parquet

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/parquet.hpp"
+
+#include "formats/parquet/duckdb_api.hpp"
+
+namespace flexi::formats::parquet {
+
+const ContainerFormat kParquet{.name = "parquet",
+                               .magic = "PAR1",
+                               .codecs = "snappy, zstd, gzip, none",
+                               .open_reader = open_reader,
+                               .make_writer = make_writer,
+                               .check_installed = duck::load};
+
+}  // namespace flexi::formats::parquet

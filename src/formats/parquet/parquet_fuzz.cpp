@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first line is the option `types`, and each further line a record. Each accepted value must fit its column's final type. DuckDB is not loaded.
+#include <cstdint>
+#include <cstdlib>
+#include <string_view>
+#include <vector>
+
+#include "formats/parquet/conversion.hpp"
+#include "formats/parquet/table_layout.hpp"
+#include "runtime/text/json.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace flexi::formats::parquet;
+  std::string_view input(reinterpret_cast<const char*>(data), size);
+  const auto fixed = parse_fields(input.substr(0, input.find('\n'))).value_or(std::vector<ColumnType>());
+  TableLayout layout;
+  layout.fix_types(fixed);
+  RowSpool spool;
+  std::vector<Field> row;
+  while (input.find('\n') != input.npos) {
+    input.remove_prefix(input.find('\n') + 1);
+    const auto line = input.substr(0, input.find('\n'));
+    if (layout.add({.value = line, .is_csv_row = line.starts_with(' ')}, row) && !(flexi::runtime::is_json(line) && spool.append(row))) std::abort();
+  }
+  const auto types = layout.types();
+  for (JsonTokens tokens; spool.next(row).value();) {
+    for (const auto& field : row) {
+      const auto& type = types[field.column];
+      const auto value = stored_value(field, type.kind);
+      const auto* token = type.children.empty() || value.is == Token::Is::null ? &value : tokens.parse(value.text);
+      if (!token || !fits(type, *token, field.column < fixed.size() ? Conversion::requested : Conversion::exact)) std::abort();
+    }
+  }
+  return 0;
+}

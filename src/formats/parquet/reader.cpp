@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "formats/parquet/footer.hpp"
+#include "formats/parquet/parquet.hpp"
+#include "formats/parquet/session.hpp"
+#include "formats/parquet/vector_reader.hpp"
+#include "formats/record_parser.hpp"
+#include "tables/parsed_schemas.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::formats::parquet {
+
+namespace {
+
+class ParquetReader final : public ContainerReader {
+ public:
+  ParquetReader(Session session, std::uint64_t skip) : session_(std::move(session)), skip_(skip) {}
+
+  core::Result<void> start(int fd) {
+    FLEXI_TRY(footer_, Footer::read(fd, session_));
+    FLEXI_TRY(session_.execute("SET streaming_buffer_size = '1MiB'; SET enable_geoparquet_conversion = false; SET read_ahead_depth = 0"));
+    const auto rows = session_.stream("FROM read_parquet(" + session_.file() + ", int96_as = 'struct')");
+    if (!rows) return unreadable(rows.error());
+    if (duck::column_count(rows.value()) != footer_.columns.size()) return unreadable(core::invalid_argument("its columns do not match its schema"));
+    for (const auto& name : footer_.columns) {
+      auto type = column_type_of(duck::Owned<duck::Type>(duck::column_logical_type(rows.value(), types_.size())), footer_.has_int96);
+      if (!type) return core::invalid_argument("the column \"" + name + "\" has a type that is not supported, such as VARIANT: export it as JSON or text");
+      type->name = name;
+      schema_.columns.push_back(type->to_column());
+      types_.push_back(std::move(*type));
+    }
+    vectors_ = std::vector<VectorReader>(types_.begin(), types_.end());
+    schema_text_ = schema_.str();
+    return core::ok();
+  }
+
+  core::Result<std::optional<ContainerRecord>> next() override {
+    while (row_ == chunk_rows_) {
+      FLEXI_TRY(const bool more, fetch());
+      if (!more) return std::optional<ContainerRecord>();
+    }
+    return std::optional(convert(row_++));
+  }
+
+ private:
+  core::Result<bool> fetch() {
+    const auto chunk = session_.fetch();
+    if (!chunk) return unreadable(chunk.error());
+    if (!chunk.value()) {
+      if (fetched_ == footer_.rows) return false;
+      return unreadable(core::invalid_argument("it has " + std::to_string(fetched_) + " rows instead of " + std::to_string(footer_.rows)));
+    }
+    chunk_rows_ = duck::data_chunk_get_size(chunk.value());
+    fetched_ += chunk_rows_;
+    row_ = std::min(skip_, chunk_rows_);
+    skip_ -= row_;
+    for (std::size_t i = 0; i < vectors_.size(); ++i) vectors_[i].attach(duck::data_chunk_get_vector(chunk.value(), i));
+    return true;
+  }
+
+  ContainerRecord convert(duck::Index row) {
+    constexpr std::size_t kKeptOfLongRow = 1024;
+    json_ = '{';
+    defect_.clear();
+    json_nulls_.clear();
+    for (std::size_t i = 0; i < vectors_.size(); ++i) {
+      if (i > 0) json_ += ',';
+      if (!vectors_[i].append_member(json_, row)) defect_ = "the column \"" + types_[i].name + "\" holds invalid JSON";
+      if (types_[i].kind == Kind::json && !vectors_[i].is_null(row) && vectors_[i].text(row) == "null")
+        json_nulls_.push_back({.kind = std::string(tables::kJsonNullKind), .name = types_[i].name, .definition = ""});
+    }
+    json_ += '}';
+    if (json_.size() > kMaxRecordBytes) {
+      json_.resize(kKeptOfLongRow);
+      defect_ = "the row has more than 64 MiB, which is the limit; only its start is kept";
+    }
+    if (json_nulls_ != schema_.objects) {
+      schema_.objects = json_nulls_;
+      schema_text_ = schema_.str();
+    }
+    return {.value = json_, .schema = schema_text_, .defect = defect_};
+  }
+
+  Session session_;
+  Footer footer_;
+  std::vector<ColumnType> types_;
+  std::vector<VectorReader> vectors_;
+  tables::Schema schema_{.engine = std::string(kEngine)};
+  std::vector<tables::NativeObject> json_nulls_;
+  std::string schema_text_, json_, defect_;
+  std::uint64_t skip_, fetched_ = 0;
+  duck::Index row_ = 0, chunk_rows_ = 0;
+};
+
+}  // namespace
+
+core::Result<std::unique_ptr<ContainerReader>> open_reader(int fd, std::uint64_t skip) {
+  FLEXI_TRY(auto session, Session::open(fd, "1GiB"));
+  auto reader = std::make_unique<ParquetReader>(std::move(session), skip);
+  FLEXI_TRY(reader->start(fd));
+  return std::unique_ptr<ContainerReader>(std::move(reader));
+}
+
+}  // namespace flexi::formats::parquet

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/value_profile.hpp"
+
+#include <strings.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "formats/parquet/numbers.hpp"
+#include "formats/parquet/times.hpp"
+
+namespace flexi::formats::parquet {
+
+void ValueProfile::add(const Token& value, std::size_t& spare_nodes) {
+  if (value.is == Token::Is::null) return;
+  is_ = !has_values() || is_ == value.is ? value.is : Token::Is::opaque;
+  if (is_ == Token::Is::number) add_number(value.text);
+  else if (is_ == Token::Is::string) add_string(value.text);
+  else if ((is_ == Token::Is::object && !add_members(value, spare_nodes)) || (is_ == Token::Is::array && !add_elements(value, spare_nodes)))
+    is_ = Token::Is::opaque;
+}
+
+void ValueProfile::add_number(std::string_view text) {
+  const auto number = Number::of(text);
+  whole_digits_ = std::max(whole_digits_, number.digits - number.scale);
+  scale_ = std::max(scale_, number.scale);
+  looks_binary_ |= number.looks_binary;
+  is_int64_ = is_int64_ && number.scale == 0 && !number.looks_binary && number.mantissa >= INT64_MIN && number.mantissa <= INT64_MAX;
+  is_double_ = is_double_ && survives_as<double>(text, Printed::shortest);
+}
+
+void ValueProfile::add_string(std::string_view text) {
+  if (!is_date_ && !is_local_ && !is_utc_) return;
+  const auto moment = Moment::parse(text).value_or(Moment{.form = Moment::Form::time});
+  is_date_ &= moment.form == Moment::Form::date;
+  is_local_ &= moment.form == Moment::Form::local;
+  is_utc_ &= moment.form == Moment::Form::utc;
+  fits_micros_ &= moment.micro_ticks().has_value();
+  fits_nanos_ &= moment.nano_ticks().has_value();
+}
+
+bool ValueProfile::add_members(const Token& object, std::size_t& spare_nodes) {
+  ++objects_;
+  auto field = children_.begin();
+  for (const auto* member = object.first(); member != object.next(); member = member->next()) {
+    if (field == children_.end() || field->name_ != member->name) field = std::ranges::find(children_, member->name, &ValueProfile::name_);
+    if (field == children_.end()) {
+      std::string name(member->name);
+      const auto clashes = [&name](const ValueProfile& other) { return ::strcasecmp(other.name_.c_str(), name.c_str()) == 0; };
+      if (spare_nodes == 0 || children_.size() == kMaxFields || !is_storable_name(name) || std::ranges::any_of(children_, clashes)) return false;
+      --spare_nodes;
+      field = children_.emplace(children_.end());
+      field->name_ = std::move(name);
+    }
+    if (std::exchange(field->last_object_, objects_) == objects_) return false;
+    field->add(*member, spare_nodes);
+    ++field;
+  }
+  return true;
+}
+
+bool ValueProfile::add_elements(const Token& array, std::size_t& spare_nodes) {
+  if (children_.empty()) {
+    if (spare_nodes == 0) return false;
+    --spare_nodes;
+    children_.emplace_back();
+  }
+  for (const auto* element = array.first(); element != array.next(); element = element->next()) children_[0].add(*element, spare_nodes);
+  return true;
+}
+
+ColumnType ValueProfile::number_type() const {
+  constexpr int kDigitsOf64Bits = 18, kUsualMaxScale = 9;  // longer fractions come from binary arithmetic
+  const int digits = whole_digits_ + scale_;
+  if (is_int64_) return {.kind = Kind::int64};
+  if (is_double_ && (looks_binary_ || scale_ > kUsualMaxScale || digits > kMaxDecimalDigits)) return {.kind = Kind::float64};
+  if (digits > kMaxDecimalDigits) return {.kind = Kind::json};
+  return {.kind = Kind::decimal, .precision = digits <= kDigitsOf64Bits ? kDigitsOf64Bits : kMaxDecimalDigits, .scale = scale_};
+}
+
+Kind ValueProfile::string_kind() const {
+  if (is_date_) return Kind::date;
+  if (!(is_local_ || is_utc_) || !(fits_micros_ || fits_nanos_)) return Kind::text;
+  if (is_local_) return fits_micros_ ? Kind::timestamp : Kind::timestamp_ns;
+  return fits_micros_ ? Kind::timestamptz : Kind::timestamptz_ns;
+}
+
+ColumnType ValueProfile::type() const {
+  if (is_ == Token::Is::null) return {.kind = Kind::text};
+  if (is_ == Token::Is::boolean) return {.kind = Kind::boolean};
+  if (is_ == Token::Is::number) return number_type();
+  if (is_ == Token::Is::string) return {.kind = string_kind()};
+  if (is_ == Token::Is::opaque || children_.empty()) return {.kind = Kind::json};
+  ColumnType nested{.kind = is_ == Token::Is::array ? Kind::list : Kind::structure};
+  for (const auto& child : children_) nested.children.emplace_back(child.type()).name = child.name_;
+  return nested;
+}
+
+}  // namespace flexi::formats::parquet

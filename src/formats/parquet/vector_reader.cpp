@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/vector_reader.hpp"
+
+#include <cstring>
+#include <utility>
+
+#include "formats/line_format.hpp"
+#include "formats/parquet/conversion.hpp"
+#include "formats/record_parser.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::formats::parquet {
+
+namespace {
+
+constexpr std::string_view kNibbles = "0123456789abcdef";
+
+void append_hex_bytes(std::string& out, std::string_view bytes) {
+  out += "\\\\x";
+  for (const unsigned char byte : bytes.substr(0, kMaxRecordBytes / 2)) {
+    out += kNibbles[byte / 16];
+    out += kNibbles[byte % 16];
+  }
+}
+
+void append_uuid(std::string& out, Wide stored) {
+  const auto bits = static_cast<__uint128_t>(stored) ^ kUuidSignBit;
+  for (int i = 0; i < 32; ++i) {
+    if (i == 8 || i == 12 || i == 16 || i == 20) out += '-';
+    out += kNibbles[static_cast<std::size_t>(bits >> (124 - 4 * i) & 15)];
+  }
+}
+
+void append_interval(std::string& out, const duck::Interval& interval) {
+  out += "P" + std::to_string(interval.months) + "M" + std::to_string(interval.days) + "DT";
+  append_decimal(out, interval.micros / 1000, 3);  // Parquet has milliseconds
+  out += 'S';
+}
+
+bool append_json_column(std::string& out, std::string_view text) {
+  const bool is_valid = runtime::is_json(text);
+  if (!is_valid) runtime::append_json_string(out, text);
+  else if (has_line_break(text)) append_without_whitespace(out, text);
+  else out += text;
+  return is_valid;
+}
+
+}  // namespace
+
+std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bool has_int96) {
+  ColumnType result{.kind = static_cast<Kind>(duck::get_type_id(type.get()))};
+  bool is_readable = is_known(result.kind);
+  const auto add_child = [&](duck::Type* child, const char* name) {
+    if (auto own = column_type_of(duck::Owned<duck::Type>(child), has_int96)) result.children.emplace_back(std::move(*own)).name = name;
+    else is_readable = false;
+  };
+  if (result.kind == Kind::decimal) {
+    result.precision = duck::decimal_width(type.get());
+    result.scale = duck::decimal_scale(type.get());
+    is_readable = result.scale <= kMaxDecimalDigits;
+  } else if (result.kind == Kind::text) {
+    if (const duck::Owned<char> alias(duck::logical_type_get_alias(type.get())); alias && std::string_view(alias.get()) == "JSON") result.kind = Kind::json;
+  } else if (result.kind == Kind::list) {
+    add_child(duck::list_type_child_type(type.get()), "");
+  } else if (result.kind == Kind::map) {
+    add_child(duck::map_type_key_type(type.get()), "");
+    add_child(duck::map_type_value_type(type.get()), "");
+  } else if (result.kind == Kind::structure) {
+    for (duck::Index i = 0; i < duck::struct_type_child_count(type.get()); ++i)
+      add_child(duck::struct_type_child_type(type.get(), i), duck::Owned<char>(duck::struct_type_child_name(type.get(), i)).get());
+    if (has_int96 && result.str() == R"(struct("date":date,"time":time_ns))") result.kind = Kind::int96;
+  }
+  return is_readable ? std::optional(std::move(result)) : std::nullopt;
+}
+
+VectorReader::VectorReader(const ColumnType& type) : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
+  runtime::append_json_string(label_, type.name);
+  label_ += ':';
+}
+
+void VectorReader::attach(duck::Vector* vector) {
+  const bool has_entries = type_.kind == Kind::list || type_.kind == Kind::map;
+  data_ = type_.kind == Kind::structure || type_.kind == Kind::int96 ? nullptr : duck::vector_get_data(vector);
+  validity_ = duck::vector_get_validity(vector);
+  auto* parent = has_entries ? duck::list_vector_get_child(vector) : vector;
+  for (std::size_t i = 0; i < children_.size(); ++i) children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
+}
+
+Wide VectorReader::integer(duck::Index row) const {
+  const auto* bytes = static_cast<const signed char*>(data_) + row * value_bytes_;
+  const bool is_unsigned = type_.kind >= Kind::uint8 && type_.kind <= Kind::uint64;
+  Wide number = !is_unsigned && bytes[value_bytes_ - 1] < 0 ? -1 : 0;
+  std::memcpy(&number, bytes, value_bytes_);
+  return number;
+}
+
+bool VectorReader::append(std::string& out, duck::Index row) const {
+  const auto kind = type_.kind;
+  if (is_null(row) || out.size() > kMaxRecordBytes) out += "null";
+  else if (kind == Kind::text) runtime::append_json_string(out, text(row).substr(0, kMaxRecordBytes));
+  else if (kind == Kind::decimal || (kind >= Kind::int8 && kind <= Kind::uint64)) append_decimal(out, integer(row), type_.scale);
+  else if (kind == Kind::boolean) out += at<char>(row) ? "true" : "false";
+  else if (kind == Kind::float32) append_real(out, at<float>(row));
+  else if (kind == Kind::float64) append_real(out, at<double>(row));
+  else if (kind == Kind::json) return append_json_column(out, text(row).substr(0, kMaxRecordBytes));
+  else if (kind == Kind::structure) return append_fields(out, row);
+  else if (kind == Kind::list || kind == Kind::map) return append_entries(out, row);
+  else {
+    append_unquoted(out += '"', row);
+    out += '"';
+  }
+  return true;
+}
+
+bool VectorReader::append_fields(std::string& out, duck::Index row) const {
+  bool is_valid = true;
+  out += '{';
+  for (const auto& field : children_) {
+    if (&field != children_.data()) out += ',';
+    is_valid &= field.append_member(out, row);
+  }
+  out += '}';
+  return is_valid;
+}
+
+bool VectorReader::append_entries(std::string& out, duck::Index row) const {
+  const auto [offset, length] = at<duck::ListEntry>(row);
+  const bool is_map = type_.kind == Kind::map;
+  bool is_valid = true;
+  out += is_map ? '{' : '[';
+  for (auto i = offset; i < offset + length && out.size() <= kMaxRecordBytes; ++i) {
+    if (i > offset) out += ',';
+    if (std::string key; is_map) {
+      is_valid &= children_.front().append(key, i);
+      if (key.starts_with('"')) out += key;
+      else runtime::append_json_string(out, key);
+      out += ':';
+    }
+    is_valid &= children_.back().append(out, i);
+  }
+  out += is_map ? '}' : ']';
+  return is_valid;
+}
+
+void VectorReader::append_moment(std::string& out, duck::Index row, Moment::Form form, std::int64_t ticks_per_second) const {
+  const auto ticks = static_cast<std::int64_t>(integer(row));
+  // DuckDB's infinity. In nanoseconds, that number is an ordinary time in 2262.
+  const std::int64_t infinity = form == Moment::Form::date ? INT32_MAX : INT64_MAX;
+  if (ticks_per_second != kNanos && (ticks == infinity || ticks == -infinity)) out += ticks > 0 ? "infinity" : "-infinity";
+  else Moment::of_ticks(form, form == Moment::Form::date ? ticks * kSecondsPerDay : ticks, ticks_per_second).append_to(out);
+}
+
+void VectorReader::append_unquoted(std::string& out, duck::Index row) const {
+  using Form = Moment::Form;
+  switch (type_.kind) {
+    case Kind::date: return append_moment(out, row, Form::date, 1);
+    case Kind::time: return append_moment(out, row, Form::time, kMicros);
+    case Kind::time_ns: return append_moment(out, row, Form::time, kNanos);
+    case Kind::timestamp: return append_moment(out, row, Form::local, kMicros);
+    case Kind::timestamp_ns: return append_moment(out, row, Form::local, kNanos);
+    case Kind::timestamptz: return append_moment(out, row, Form::utc, kMicros);
+    case Kind::timestamptz_ns: return append_moment(out, row, Form::utc, kNanos);
+    case Kind::uuid: return append_uuid(out, integer(row));
+    case Kind::interval: return append_interval(out, at<duck::Interval>(row));
+    case Kind::timetz: {
+      constexpr int kOffsetBits = 24;  // Parquet's offset is always zero
+      Moment::of_ticks(Form::time, at<std::int64_t>(row) >> kOffsetBits, kMicros).append_to(out);
+      return out.push_back('Z');
+    }
+    case Kind::int96: {
+      auto moment = Moment::of_ticks(Form::local, children_[1].at<std::int64_t>(row), kNanos);
+      moment.seconds += children_[0].at<std::int32_t>(row) * kSecondsPerDay;
+      return moment.append_to(out);
+    }
+    default: return append_hex_bytes(out, text(row));
+  }
+}
+
+}  // namespace flexi::formats::parquet

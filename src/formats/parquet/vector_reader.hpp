@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "formats/parquet/column_type.hpp"
+#include "formats/parquet/duckdb_api.hpp"
+#include "formats/parquet/numbers.hpp"
+#include "formats/parquet/times.hpp"
+
+namespace flexi::formats::parquet {
+
+/// @param has_int96 whether the file has such timestamps @return none if it cannot be read
+std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bool has_int96);
+
+/// Turns one column of DuckDB's chunks into JSON.
+/// Lifetime/threads: one thread; the type outlives it
+class VectorReader {
+ public:
+  explicit VectorReader(const ColumnType& type);
+
+  void attach(duck::Vector* vector);
+  bool is_null(duck::Index row) const { return type_.kind == Kind::null || (validity_ && (validity_[row / 64] >> row % 64 & 1) == 0); }
+  /// Of a row that is not null.
+  std::string_view text(duck::Index row) const { return at<duck::String>(row).view(); }
+  Wide integer(duck::Index row) const;
+  /// Appends `"name":value`, but stops soon after kMaxRecordBytes. @return false if a JSON value is invalid, and was appended as a string
+  bool append_member(std::string& out, duck::Index row) const { return append(out += label_, row); }
+
+ private:
+  template <class Value>
+  const Value& at(duck::Index row) const {
+    return static_cast<const Value*>(data_)[row];
+  }
+  bool append(std::string& out, duck::Index row) const;
+  bool append_fields(std::string& out, duck::Index row) const;
+  bool append_entries(std::string& out, duck::Index row) const;
+  /// For the types whose text needs no escapes.
+  void append_unquoted(std::string& out, duck::Index row) const;
+  void append_moment(std::string& out, duck::Index row, Moment::Form form, std::int64_t ticks_per_second) const;
+
+  const ColumnType& type_;
+  const std::size_t value_bytes_;
+  std::string label_;
+  std::vector<VectorReader> children_;
+  const void* data_ = nullptr;
+  const std::uint64_t* validity_ = nullptr;
+};
+
+}  // namespace flexi::formats::parquet

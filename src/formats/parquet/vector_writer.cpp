@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/vector_writer.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <new>
+
+#include "formats/parquet/conversion.hpp"
+#include "runtime/text/json.hpp"
+
+namespace flexi::formats::parquet {
+
+duck::Owned<duck::Type> duckdb_type_of(const ColumnType& type) {
+  using Owned = duck::Owned<duck::Type>;
+  std::vector<Owned> owned;
+  std::vector<duck::Type*> children;
+  std::vector<const char*> names;
+  for (const auto& child : type.children) {
+    children.push_back(owned.emplace_back(duckdb_type_of(child)).get());
+    names.push_back(child.name.c_str());
+  }
+  if (type.kind == Kind::decimal) return Owned(duck::create_decimal_type(type.precision, type.scale));
+  if (type.kind == Kind::list) return Owned(duck::create_list_type(children[0]));
+  if (type.kind == Kind::map) return Owned(duck::create_map_type(children[0], children[1]));
+  if (type.kind == Kind::structure) return Owned(duck::create_struct_type(children.data(), names.data(), children.size()));
+  Owned plain(duck::create_logical_type(static_cast<int>(type.kind == Kind::json ? Kind::text : type.kind)));
+  if (type.kind == Kind::json) duck::logical_type_set_alias(plain.get(), "JSON");
+  return plain;
+}
+
+VectorWriter::VectorWriter(const ColumnType& type) : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
+  for (const auto& child : children_) row_bytes_ += has_entries() ? 0 : child.row_bytes_;
+}
+
+void VectorWriter::attach(duck::Vector* vector) {
+  vector_ = vector;
+  data_ = type_.kind == Kind::structure ? nullptr : duck::vector_get_data(vector);
+  validity_ = nullptr;
+  attach_children();
+}
+
+void VectorWriter::attach_children() {
+  auto* parent = has_entries() ? duck::list_vector_get_child(vector_) : vector_;
+  for (std::size_t i = 0; i < children_.size(); ++i) children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
+}
+
+void VectorWriter::end(duck::Index rows) {
+  set_nulls_before(rows);
+  if (has_entries() && duck::list_vector_set_size(vector_, entries_)) throw std::bad_alloc();
+  for (auto& child : children_) child.end(has_entries() ? entries_ : rows);
+  rows_ = entries_ = reserved_entries_ = 0;
+}
+
+void VectorWriter::set_nulls_before(duck::Index row) {
+  if (rows_ < row && !validity_) {
+    duck::vector_ensure_validity_writable(vector_);
+    validity_ = duck::vector_get_validity(vector_);
+  }
+  for (; rows_ < row; ++rows_) {
+    validity_[rows_ / 64] &= ~(std::uint64_t{1} << rows_ % 64);
+    if (has_entries()) static_cast<duck::ListEntry*>(data_)[rows_] = {.offset = entries_, .length = 0};
+  }
+}
+
+std::size_t VectorWriter::set(duck::Index row, const Token& value) {
+  if (value.is == Token::Is::null) return 0;
+  set_nulls_before(row);
+  ++rows_;
+  if (value_bytes_ == 0) return children_.empty() ? set_string(row, value) : has_entries() ? set_entries(row, value) : set_fields(row, value);
+  const auto bits = bits_of(type_, value).value();
+  std::memcpy(static_cast<char*>(data_) + row * value_bytes_, &bits, value_bytes_);
+  return 0;
+}
+
+std::size_t VectorWriter::set_string(duck::Index row, const Token& value) {
+  auto text = value.text;
+  if (type_.kind != Kind::text && value.is == Token::Is::string) {
+    buffer_.clear();
+    if (type_.kind == Kind::bytes) append_bytes_of(buffer_, text);
+    else runtime::append_json_string(buffer_, text);
+    text = buffer_;
+  }
+  duck::unsafe_vector_assign_string_element_len(vector_, row, text.data(), text.size());  // simdjson has validated the UTF-8
+  return text.size();
+}
+
+std::size_t VectorWriter::set_fields(duck::Index row, const Token& object) {
+  std::size_t bytes = 0, field = 0;
+  for (const auto* member = object.first(); member != object.next(); member = member->next()) {
+    field = type_.find_field(member->name, field);
+    bytes += children_.at(field++).set(row, *member);
+  }
+  return bytes;
+}
+
+std::size_t VectorWriter::set_entries(duck::Index row, const Token& container) {
+  const auto offset = entries_;
+  std::size_t bytes = 0;
+  for (const auto* entry = container.first(); entry != container.next(); entry = entry->next()) {
+    if (entries_ == reserved_entries_) {
+      reserved_entries_ = std::max(2 * entries_, duck::vector_size());
+      if (duck::list_vector_set_size(vector_, entries_) || duck::list_vector_reserve(vector_, reserved_entries_)) throw std::bad_alloc();
+      attach_children();
+    }
+    if (type_.kind == Kind::map) bytes += children_.front().set(entries_, key_token(type_.children.front(), entry->name));
+    bytes += children_.back().row_bytes_ + children_.back().set(entries_++, *entry);
+  }
+  static_cast<duck::ListEntry*>(data_)[row] = {.offset = offset, .length = entries_ - offset};
+  return bytes;
+}
+
+}  // namespace flexi::formats::parquet

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "core/result.hpp"
+#include "formats/file_writer.hpp"
+
+namespace flexi::formats {
+
+/// A file without a name in $TMPDIR, or else in /var/tmp or /tmp, which vanishes with the process. All errors are unavailable.
+class TemporaryFile {
+ public:
+  static core::Result<TemporaryFile> create();
+  TemporaryFile(TemporaryFile&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  TemporaryFile& operator=(TemporaryFile&& other) noexcept {
+    std::swap(fd_, other.fd_);
+    return *this;
+  }
+  ~TemporaryFile();
+
+  int fd() const { return fd_; }
+  core::Result<void> append(std::string_view bytes) const;
+  core::Result<void> copy_to(const ByteSink& sink) const;
+
+ private:
+  explicit TemporaryFile(int fd) : fd_(fd) {}
+  int fd_;
+};
+
+}  // namespace flexi::formats

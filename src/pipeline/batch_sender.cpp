@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/batch_sender.hpp"
+
+#include <algorithm>
+
+namespace flexi::pipeline {
+
+using core::Result;
+using core::Timestamp;
+
+namespace {
+
+constexpr std::size_t kMinDeliveryRecords = 64;
+constexpr int kMaxFailuresAlone = 3;
+constexpr std::size_t kDiagnosisRecords = 16;
+constexpr std::chrono::seconds kReleaseAfter{20};
+
+}  // namespace
+
+void BatchSender::reset() {
+  resumed_ = false;
+  size_ = BatchSize(kMaxDeliveryBytes);
+  failures_alone_ = 0;
+  slot_.cancel();
+}
+
+Result<Timestamp> BatchSender::send() {
+  const auto limit = std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
+  FLEXI_TRY(cursor_.fill_window(limit, kMaxDeliveryBytes, Window::Storage::shared));
+  if (cursor_.window().items().empty()) return release_when_idle();
+  if (cursor_.now() < cursor_.retry_at()) return cursor_.retry_at();
+  if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.is_failing())) return Scheduler::kWhenWoken;
+  release_at_ = cursor_.now() + kReleaseAfter;
+
+  if (!resumed_) {
+    resume_destination();
+    return Scheduler::kAgain;  // its checkpoint is committed first
+  }
+  const auto count = std::min(limit, cursor_.window().items().size());
+  FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].offset));
+  if (cursor_.may_send()) deliver_batch(count);  // the process may have been stalled since the last check
+  cursor_.disarm();
+  return Scheduler::kAgain;
+}
+
+Timestamp BatchSender::release_when_idle() {
+  if (cursor_.now() < release_at_) return release_at_;
+  if (auto* resources = dynamic_cast<core::IdleResources*>(cursor_.destination()->ordered.get())) resources->release();
+  outgoing_ = {};
+  cursor_.window().items().shrink_to_fit();
+  return release_at_ = Scheduler::kWhenWoken;
+}
+
+void BatchSender::resume_destination() try {
+  const auto& progress = cursor_.window().progress();
+  const auto resumed = cursor_.destination()->ordered->resume(progress.checkpoint_address == cursor_.destination()->identity.address ? progress.checkpoint : "");
+  if (!resumed) return cursor_.back_off(resumed.error());
+  resumed_ = true;
+  save_checkpoint();
+} catch (const std::exception& exception) {
+  cursor_.back_off(core::internal("internal error", exception.what()));
+}
+
+void BatchSender::save_checkpoint() {
+  auto& progress = cursor_.window().progress();
+  auto checkpoint = cursor_.destination()->ordered->checkpoint();
+  auto address = checkpoint.empty() ? "" : cursor_.destination()->identity.address;
+  if (checkpoint == progress.checkpoint && address == progress.checkpoint_address) return;
+  progress.checkpoint = std::move(checkpoint);
+  progress.checkpoint_address = std::move(address);
+  cursor_.commit_soon();
+}
+
+void BatchSender::deliver_batch(std::size_t count) {
+  outgoing_.reset(cursor_.action(), *cursor_.destination(), count);
+  std::size_t bytes = 0;
+  for (auto& item : std::span(cursor_.window().items()).first(count)) {
+    if (!outgoing_.records().empty() && size_.bytes() < kMaxDeliveryBytes && bytes + item.bytes > size_.bytes()) break;
+    bytes += item.bytes;
+    const auto entry = item.entry();
+    if (cursor_.withhold(item, entry)) continue;
+    const auto added = outgoing_.add(entry, item.offset);
+    if (!added) cursor_.fail(item, added.error(), Fault::record);
+    else if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
+    else if (added.value() == OutgoingBatch::Added::repeated_id) break;
+    else cursor_.count_attempt(item);
+  }
+  if (outgoing_.records().empty()) return;
+
+  const auto started = cursor_.now();
+  const auto delivered = outgoing_.deliver(cursor_.writer());
+  size_.report(bytes, cursor_.now() - started, delivered);
+  save_checkpoint();
+  std::size_t finished = 0;
+  auto* item = cursor_.window().items().data();
+  for (auto& record : outgoing_.records()) {
+    while (item->offset < record.offset) ++item;
+    finished += record.finished();
+    if (record.stored) {
+      cursor_.finish(*item, Outcome::delivered);
+      if (record.is_control) cursor_.count_control_event();
+      if (record.by_id) cursor_.answer(item->offset, core::Reply{.message = "delivered"});
+    } else if (record.rejection) {
+      cursor_.fail(*item, std::move(*record.rejection), Fault::record);
+    }
+  }
+  // A destination that takes few records at a time is not offered thousands again and again.
+  const bool only_checkpointed = delivered && finished == 0;
+  if (!only_checkpointed)
+    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords) : std::max(4 * finished, kMinDeliveryRecords);
+  if (finished > 0) cursor_.report_progress();
+  if (!delivered) return handle_failure(delivered.error());
+  cursor_.flow().waiters().set_outage({});
+  cursor_.report_health(nullptr);
+}
+
+void BatchSender::handle_failure(core::Error error) {
+  auto* diagnosis = dynamic_cast<core::RecordDiagnosis*>(cursor_.destination()->ordered.get());
+  const bool is_suspicious = diagnosis ? diagnosis->suspects_record() : error.sent == core::Sent::maybe;
+  if (diagnosis && is_suspicious) size_.isolate();
+  const auto records = outgoing_.records();
+  if (!is_suspicious || records.size() > 1 || records.front().finished()) return cursor_.back_off(std::move(error));
+  if (std::exchange(suspect_, records.front().offset) != records.front().offset) failures_alone_ = 0;
+  if (++failures_alone_ < kMaxFailuresAlone) return cursor_.back_off(std::move(error));
+
+  auto& item = cursor_.window().at(suspect_);
+  const auto size = std::to_string(records.front().record.value_bytes().size()) + " bytes";
+  if (diagnosis && is_at_fault(*diagnosis, suspect_)) {
+    cursor_.report_progress();
+    cursor_.flow().waiters().set_outage({});
+    return cursor_.fail(item, core::invalid_argument("this message of " + size + " fails although the destination works: " + error.message, error.detail),
+                        Fault::record);
+  }
+  error.message = "the message " + item.entry().id() + " (" + size + ") also fails alone, and later ones wait behind it: " + error.message;
+  cursor_.back_off(std::move(error));
+}
+
+bool BatchSender::is_at_fault(core::RecordDiagnosis& diagnosis, core::Offset suspect) try {
+  outgoing_.reset(cursor_.action(), *cursor_.destination(), kDiagnosisRecords);
+  for (const auto& item : cursor_.window().items())
+    if (item.offset >= suspect && outgoing_.records().size() < kDiagnosisRecords) (void)outgoing_.add(item.entry(), item.offset);  // reported in its turn
+  const auto records = outgoing_.records();
+  return !records.empty() && records.front().offset == suspect && cursor_.may_send() && diagnosis.is_at_fault(records.front(), records.subspan(1));
+} catch (const std::exception&) {
+  return false;
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/server_slots.hpp"
+
+namespace flexi::pipeline {
+
+namespace {
+
+/// "postgres://db:5432" of "postgres://db:5432/shop/orders".
+std::string_view server_of(std::string_view address) {
+  const auto scheme_end = address.find("://");
+  if (scheme_end == address.npos) return {};
+  const auto end = address.find_first_of("/?", scheme_end + 3);
+  return end == scheme_end + 3 ? "" : address.substr(0, end);
+}
+
+}  // namespace
+
+bool ServerSlots::Claim::acquire(std::string_view address, bool is_failing) {
+  const auto name = server_of(address);
+  if (name.empty()) return true;
+  const std::lock_guard lock(slots_.mutex_);
+  if (server_) return has_slot_;
+  server_ = &slots_.servers_[std::string(name)];
+  is_failing_ = is_failing;
+  server_->waiting.push_back(this);
+  grant_slots(*server_, this);
+  return has_slot_;
+}
+
+void ServerSlots::Claim::release() {
+  if (!server_) return;
+  const std::lock_guard lock(slots_.mutex_);
+  if (has_slot_) free_slot();
+}
+
+void ServerSlots::Claim::cancel() {
+  if (!server_) return;
+  const std::lock_guard lock(slots_.mutex_);
+  if (has_slot_) free_slot();
+  else server_->waiting.remove(this);
+  server_ = nullptr;
+}
+
+void ServerSlots::Claim::free_slot() {
+  server_->used -= 1;
+  server_->used_by_failing -= is_failing_;
+  grant_slots(*server_, this);
+  has_slot_ = false;
+  server_ = nullptr;
+}
+
+void ServerSlots::Claim::grant_slots(Server& server, const Claim* caller) {
+  for (auto next = server.waiting.begin(); next != server.waiting.end() && server.used < kSlots;) {
+    auto& claim = **next;
+    if (claim.is_failing_ && server.used_by_failing >= kSlotsForFailing) {
+      ++next;
+      continue;
+    }
+    next = server.waiting.erase(next);
+    server.used += 1;
+    server.used_by_failing += claim.is_failing_;
+    claim.has_slot_ = true;
+    if (&claim != caller) claim.task_.wake();
+  }
+}
+
+}  // namespace flexi::pipeline

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+flexi_library(flexi_tables SOURCES control_event.cpp ownership.cpp schema.cpp selection.cpp LINKS flexi_runtime PRIVATE_LINKS Boost::json)
+target_sources(flexi_tables PRIVATE inference.cpp)
+target_sources(flexi_tables PRIVATE document_key.cpp)
+target_sources(flexi_tables PRIVATE column_renames.cpp extended_json.cpp row_scan.cpp scan_position.cpp)
+flexi_library(flexi_verify
+  SOURCES verify/canonical_value.cpp verify/column_mapping.cpp verify/row_digest.cpp verify/sorter.cpp verify/table_comparison.cpp verify/verify.cpp
+  LINKS flexi_tables)
+flexi_test(verify_test SOURCES verify/verify_test.cpp LINKS flexi_verify)

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/inference.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+namespace flexi::tables {
+
+namespace {
+
+constexpr std::array<std::pair<Type, std::string_view>, 10> kInferredNames{
+    {{Type::other, "null"},
+     {Type::boolean, "boolean"},
+     {Type::integer, "integer"},
+     {Type::decimal, "decimal"},
+     {Type::text, "text"},
+     {Type::date, "date"},
+     {Type::timestamp, "timestamp"},
+     {Type::timestamptz, "timestamptz"},
+     {Type::uuid, "uuid"},
+     {Type::json, "json"}}};
+constexpr std::string_view kRewrittenSuffix = ", rewritten", kLayoutInfix = " like ";
+
+bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
+
+/// @param pattern 0 stands for a decimal digit, and x for a lower-case hexadecimal one
+bool has_pattern(std::string_view text, std::string_view pattern) {
+  return std::ranges::equal(text, pattern, [](char c, char wanted) {
+    return wanted == '0' ? is_ascii_digit(c) : wanted == 'x' ? is_ascii_digit(c) || (c >= 'a' && c <= 'f') : c == wanted;
+  });
+}
+
+int two_digits_at(std::string_view text, std::size_t at) { return (text[at] - '0') * 10 + text[at + 1] - '0'; }
+
+/// @param number in JSON's syntax @param fallback for a number beyond the range of decimals
+Type type_of_number(std::string_view number, Type fallback) {
+  constexpr std::size_t kMaxDigits = 1'000, kMaxExponentDigits = 3;
+  std::int64_t integer = 0;
+  const auto [end, error] = std::from_chars(number.begin(), number.end(), integer);
+  if (error == std::errc() && end == number.end()) return Type::integer;
+  const bool has_long_exponent = number.find_first_of("eE") != number.npos && number.size() - number.find_last_of("eE+-") - 1 > kMaxExponentDigits;
+  return number.size() > kMaxDigits || has_long_exponent ? fallback : Type::decimal;
+}
+
+std::optional<InferredValue> infer_number_cell(std::string_view cell, const runtime::CellOptions& cells) {
+  const auto digits = cell.substr(cell.starts_with('-') ? 1 : 0);
+  if (digits.empty() || !is_ascii_digit(digits.front()) || !is_ascii_digit(digits.back())) return std::nullopt;
+  if (!std::ranges::all_of(digits, [](char c) { return is_ascii_digit(c) || c == '.' || c == ','; })) return std::nullopt;
+  const bool has_comma = digits.find(',') != digits.npos, may_be_ip_address = !has_comma && std::ranges::count(digits, '.') == 3;
+  if (has_pattern(digits.substr(0, 2), "00") && digits.front() == '0') return std::nullopt;
+  if (may_be_ip_address || (has_comma && cells.decimal != "," && cells.decimal != ".")) return std::nullopt;
+  auto number = runtime::read_number(cell, cells);
+  const auto type = number ? type_of_number(number.value(), Type::text) : Type::text;
+  if (type == Type::text) return std::nullopt;
+  const bool is_negative_zero = cell.starts_with('-') && digits.find_first_not_of("0.,") == digits.npos;
+  if (number.value() == cell && !is_negative_zero) return InferredValue{.type = {.type = type}};
+  return InferredValue{.type = {.type = type, .is_rewritten = true}, .rewritten = std::move(number).value()};
+}
+
+bool is_iso_date(std::string_view text) {
+  if (!has_pattern(text, "0000-00-00") || text.starts_with("0000")) return false;
+  return (std::chrono::year(two_digits_at(text, 0) * 100 + two_digits_at(text, 2)) / two_digits_at(text, 5) / two_digits_at(text, 8)).ok();
+}
+
+bool is_iso_zone(std::string_view zone) {
+  if (!zone.starts_with('+') && !zone.starts_with('-')) return zone == "Z";
+  const bool has_minutes = has_pattern(zone.substr(1), "00:00") && two_digits_at(zone, 4) < 60;
+  return (has_minutes || has_pattern(zone.substr(1), "00")) && two_digits_at(zone, 1) < 15;
+}
+
+/// Leaves out what databases round or carry over: more than six fractional digits, leap seconds and 24:00.
+std::optional<InferredType> infer_iso_time(std::string_view text) {
+  constexpr std::size_t kDateLength = 10, kClockAt = 11;
+  constexpr std::string_view kClock = "00:00:00.000000";
+  if (!is_iso_date(text.substr(0, kDateLength))) return std::nullopt;
+  if (text.size() == kDateLength) return InferredType{.type = Type::date};
+  if (text[kDateLength] != 'T' && text[kDateLength] != ' ') return std::nullopt;
+  const auto clock = text.substr(kClockAt, text.find_first_of("Z+-", kClockAt) - kClockAt), zone = text.substr(kClockAt + clock.size());
+  const auto pattern = kClock.substr(0, clock.size());
+  if ((clock.size() != 5 && clock.size() != 8 && clock.size() < 10) || !has_pattern(clock, pattern)) return std::nullopt;
+  if (two_digits_at(clock, 0) > 23 || two_digits_at(clock, 3) > 59 || (clock.size() > 5 && two_digits_at(clock, 6) > 59)) return std::nullopt;
+  if (!zone.empty() && !is_iso_zone(zone)) return std::nullopt;
+  return InferredType{.type = zone.empty() ? Type::timestamp : Type::timestamptz,
+                      .layout = std::string("0000-00-00").append(1, text[kDateLength]).append(pattern).append(zone)};
+}
+
+/// Only on request, and not for what may be a version such as 1.2.10.
+std::optional<InferredValue> infer_local_date(std::string_view text, const runtime::CellOptions& cells) {
+  if (cells.dates.empty()) return std::nullopt;
+  const auto day = text.substr(0, text.find_first_of(" T"));
+  const auto first = day.find_first_of("./-"), last = day.find_last_of("./-");
+  if (first == last || day[first] != day[last]) return std::nullopt;
+  if (first != 4 && day.size() - last != 5 && !(first == 2 && last == 5 && day.size() == 8)) return std::nullopt;
+  const auto read = runtime::read_date(text, cells);
+  auto iso = read ? read.value().value_or("") : "";
+  const auto type = infer_iso_time(iso);
+  if (!type) return std::nullopt;
+  return InferredValue{.type = {.type = type->type, .is_rewritten = true}, .rewritten = std::move(iso)};
+}
+
+}  // namespace
+
+std::string InferredType::str() const {
+  const auto* found = std::ranges::find(kInferredNames, type, &std::pair<Type, std::string_view>::first);
+  std::string text(found == kInferredNames.end() ? "text" : found->second);
+  if (is_rewritten) text += kRewrittenSuffix;
+  else if (!layout.empty()) text.append(kLayoutInfix).append(layout);
+  return text;
+}
+
+std::optional<InferredType> InferredType::parse(std::string_view text) {
+  const auto name = text.substr(0, text.find_first_of(", ")), rest = text.substr(name.size());
+  const auto* found = std::ranges::find(kInferredNames, name, &std::pair<Type, std::string_view>::second);
+  if (found == kInferredNames.end()) return std::nullopt;
+  if (rest.empty() || rest == kRewrittenSuffix) return InferredType{.type = found->first, .is_rewritten = !rest.empty()};
+  if (!rest.starts_with(kLayoutInfix)) return std::nullopt;
+  auto example = infer_iso_time(std::string(rest.substr(kLayoutInfix.size())).replace(0, 10, "2000-01-01"));
+  return example && example->str() == text ? example : std::nullopt;
+}
+
+InferredValue infer_value(const runtime::JsonMember& field, bool is_cell, const runtime::CellOptions& cells) {
+  using Kind = runtime::JsonMember::Kind;
+  const auto text = field.text;
+  const auto plain = [](Type type) { return InferredValue{.type = {.type = type}}; };
+  if (field.kind == Kind::null) return {};
+  if (field.kind == Kind::array || field.kind == Kind::object) return plain(Type::json);
+  const bool is_boolean = text == "true" || text == "false";
+  if (field.kind == Kind::scalar) return plain(is_boolean ? Type::boolean : type_of_number(text, Type::json));
+  if (cells.is_null(text) || (is_cell && text.empty())) return {};
+  if (is_cell && is_boolean) return plain(Type::boolean);
+  if (auto number = is_cell ? infer_number_cell(text, cells) : std::nullopt) return std::move(*number);
+  if (auto time = infer_iso_time(text)) return {.type = std::move(*time)};
+  if (auto date = infer_local_date(text, cells)) return std::move(*date);
+  return plain(has_pattern(text, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") ? Type::uuid : Type::text);
+}
+
+InferredType widened(const InferredType& column, const InferredType& value) {
+  if (value.type == Type::other || column.type == Type::json || column == value) return column;
+  if (column.type == Type::other) return value;
+  const auto is_exact_number = [](Type type) { return type == Type::integer || type == Type::decimal; };
+  const bool is_rewritten = column.is_rewritten || value.is_rewritten || column.layout != value.layout;
+  if (column.type == value.type) return {.type = column.type, .is_rewritten = is_rewritten};
+  if (is_exact_number(column.type) && is_exact_number(value.type)) return {.type = Type::decimal, .is_rewritten = is_rewritten};
+  return {.type = Type::text};
+}
+
+bool can_widen(const InferredType& stored, const InferredType& wanted) { return !stored.is_rewritten || wanted.type != Type::text; }
+
+Column column_for(std::string_view name, const InferredType& inferred, const Schema* schema) {
+  const auto* declared = schema ? schema->find(name) : nullptr;
+  return declared ? *declared : Column{.name = std::string(name), .type = inferred.type};
+}
+
+}  // namespace flexi::tables

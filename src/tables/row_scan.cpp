@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/row_scan.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace flexi::tables {
+
+using core::Result;
+
+namespace {
+
+core::Error cannot_resume_read(const std::string& name, const ScanPosition& position, const std::string& reason) {
+  return core::invalid_argument(name + ": reading was interrupted after " + std::to_string(position.rows) + " rows, and cannot resume, because " + reason +
+                                ". Remove them from the destination and start again, with copy --restart or by resetting the source");
+}
+
+Result<void> read_unordered(RowScan& scanner, const std::string& name, ScanPosition& position, const std::function<void()>& add_row) {
+  auto to_skip = position.rows, difference = position.checksum;
+  FLEXI_TRY(scanner.scan("true", {}, 0, [&] {
+    if (to_skip > 0) {
+      --to_skip;
+      difference -= scanner.row_hash();
+    } else if (difference == 0) {
+      position.checksum += scanner.row_hash();
+      add_row();
+    }
+  }));
+  if (to_skip > 0 || difference != 0) return cannot_resume_read(name, position, "those rows have changed or moved, and have no key");
+  return core::ok();
+}
+
+}  // namespace
+
+Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string& name, const std::function<Result<SingleRead>()>& begin) {
+  constexpr std::uint64_t kRowsPerReport = 1'024;
+  auto position = ScanPosition::parse(intake.checkpoint()).value_or(ScanPosition());
+  if (position.is_complete) {
+    intake.report_notice(name + " has already been read (to read it again, use copy --restart or reset the source)");
+    return core::ok();
+  }
+  intake.report_progress(0, 1);
+  FLEXI_TRY(const auto plan, begin());
+  if (position.rows > 0 && position.order != plan.identity) return cannot_resume_read(name, position, "the table or its key was replaced");
+  position.order = plan.identity;
+  const auto add_row = [&, is_first = true]() mutable {
+    if (std::exchange(is_first, false)) intake.report_connected();
+    scanner.add_row(intake, position);
+    if (plan.estimated_rows > 0 && position.rows % kRowsPerReport == 0) intake.report_progress(position.rows, std::max(plan.estimated_rows, position.rows + 1));
+  };
+  FLEXI_TRY(plan.order.empty() ? read_unordered(scanner, name, position, add_row) : scanner.resume(position, "true", plan.order, add_row));
+  if (intake.stopping()) return core::ok();
+  position.is_complete = true;
+  if (intake.push(position.str())) intake.report_progress(1, 1);
+  return core::ok();
+}
+
+Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position, const RowScan::Order& order, const std::string& horizon) {
+  constexpr std::size_t kMaxRowsAhead = 2'000;
+  FLEXI_TRY(scanner.resume(position, order.front() + " <= " + horizon, order, [&] {
+    if (position.ahead.empty() || !position.ahead.extract(scanner.row_hash())) scanner.add_row(intake, position);
+  }));
+  position.last.resize(std::min<std::size_t>(position.last.size(), 1));
+  position.is_complete = true;
+  auto absent = position.ahead;
+  std::size_t count = 0;
+  bool has_waiting_rows = false;
+  FLEXI_TRY(scanner.scan(order.front() + " > " + horizon, order, kMaxRowsAhead + 1, [&] {
+    ++count;
+    if (absent.extract(scanner.row_hash())) return;
+    has_waiting_rows |= position.ahead.size() >= 2 * kMaxRowsAhead;
+    if (has_waiting_rows) return;
+    position.ahead.insert(scanner.row_hash());
+    scanner.add_row(intake, position);
+  }));
+  has_waiting_rows |= count > kMaxRowsAhead;
+  if (count <= kMaxRowsAhead)
+    for (const auto hash : absent) position.ahead.erase(position.ahead.find(hash));
+  return has_waiting_rows;
+}
+
+}  // namespace flexi::tables

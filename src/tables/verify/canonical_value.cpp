@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/verify/canonical_value.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+
+#include "core/bytes.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/base64.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "runtime/text/hex.hpp"
+
+namespace flexi::tables {
+
+using runtime::JsonMember;
+
+namespace {
+
+/// "19.90" and "1.99e1" → "199e-1"
+std::string canonical_number(std::string_view text) {
+  constexpr std::size_t kMaxExponentLength = 16;
+  constexpr std::int64_t kMaxWrittenZeros = 20;
+  const auto mantissa = text.substr(0, text.find_first_of("eE"));
+  if (!runtime::is_json_number(text) || text.size() - mantissa.size() > kMaxExponentLength) return std::string(text);
+  std::int64_t exponent = mantissa.size() < text.size() ? std::stoll(std::string(text.substr(mantissa.size() + 1))) : 0;
+  if (const auto point = mantissa.find('.'); point != mantissa.npos) exponent -= std::ssize(mantissa.substr(point + 1));
+  std::string digits;
+  for (const char c : mantissa)
+    if (c > '0' || (c == '0' && !digits.empty())) digits += c;
+  if (digits.empty()) return "0";
+  for (; digits.back() == '0'; ++exponent) digits.pop_back();
+  digits += exponent >= 0 && exponent <= kMaxWrittenZeros ? std::string(static_cast<std::size_t>(exponent), '0') : "e" + std::to_string(exponent);
+  return text.starts_with('-') ? "-" + digits : digits;
+}
+
+std::string canonical_real(const std::string& text) {
+  if (!runtime::is_json_number(text) && text != "Infinity" && text != "-Infinity") return text;
+  char buffer[32];
+  return {buffer, std::to_chars(buffer, std::end(buffer), std::strtod(text.c_str(), nullptr) + 0.0).ptr};  // SQLite has no negative zero
+}
+
+std::string instant_text(std::int64_t seconds, std::string_view fraction) {
+  return "@" + std::to_string(seconds) + "." + std::string(fraction.substr(0, fraction.find_last_not_of('0') + 1));
+}
+
+/// A time without a zone counts as UTC. core::Timestamp would clamp distant years, and truncate fractions.
+std::string canonical_time(const std::string& text) {
+  namespace chrono = std::chrono;
+  std::string_view rest = text;
+  int year = 0, length = 0;
+  unsigned month = 0, day = 0, hour = 0, minute = 0, second = 0, zone_hours = 0, zone_minutes = 0;
+  const auto consume = [&] { rest.remove_prefix(static_cast<std::size_t>(length)); };
+  if (std::sscanf(rest.data(), "%5d-%2u-%2u%n", &year, &month, &day, &length) != 3 || year > static_cast<int>(chrono::year::max())) return text;
+  consume();
+  if (std::sscanf(rest.data(), "%*1[T ]%2u:%2u:%2u%n", &hour, &minute, &second, &length) == 3) consume();
+  const auto fraction = rest.starts_with('.') ? rest.substr(1, rest.find_first_not_of("0123456789", 1) - 1) : "";
+  if (!fraction.empty()) rest.remove_prefix(fraction.size() + 1);
+  const std::int64_t zone_sign = rest.starts_with('-') ? -1 : 1;
+  if (rest.starts_with('Z')) rest.remove_prefix(1);
+  else if (std::sscanf(rest.data(), "%*1[+-]%2u%n:%2u%n", &zone_hours, &length, &zone_minutes, &length) > 0) consume();
+  const chrono::year_month_day date{chrono::year(rest == " BC" ? 1 - year : year), chrono::month(month), chrono::day(day)};
+  if (!date.ok() || !(rest.empty() || rest == " BC")) return text;
+  const auto minutes = (chrono::sys_days(date).time_since_epoch().count() * 24 + hour - zone_sign * zone_hours) * 60 + minute - zone_sign * zone_minutes;
+  return instant_text(minutes * 60 + second, fraction);
+}
+
+std::string canonical_scalar(const JsonMember& value, Type type) {
+  std::string text(value.text);
+  switch (type) {
+    case Type::boolean: return text == "1" ? "true" : text == "0" ? "false" : text;
+    case Type::integer:
+    case Type::decimal: return canonical_number(text);
+    case Type::real: return canonical_real(text);
+    case Type::date:
+    case Type::timestamp:
+    case Type::timestamptz: return canonical_time(text);
+    case Type::uuid: std::erase(text, '-'); return runtime::in_lower_case(text.substr(text.starts_with("\\x") ? 2 : 0));
+    case Type::json: return value.kind == JsonMember::Kind::string ? '"' + text : canonical_number(text);
+    default: return text;
+  }
+}
+
+/// [1,2] → {"":1,"":2}, which JsonMembers can split.
+std::string array_as_object(std::string_view array) {
+  const auto elements = runtime::trimmed(array.substr(1, array.size() - 2));
+  std::string object = elements.empty() ? "{" : "{\"\":";
+  int depth = 0;
+  bool in_string = false, is_escaped = false;
+  for (const char c : elements) {
+    object += c;
+    in_string ^= c == '"' && !is_escaped;
+    is_escaped = c == '\\' && !is_escaped;
+    if (in_string) continue;
+    depth += (c == '[' || c == '{') - (c == ']' || c == '}');
+    if (c == ',' && depth == 0) object += "\"\":";
+  }
+  return object + "}";
+}
+
+}  // namespace
+
+runtime::JsonMembers& CanonicalValues::parser(std::size_t depth) {
+  while (parsers_.size() <= depth) parsers_.emplace_back();
+  return parsers_[depth];
+}
+
+void CanonicalValues::append(std::string& out, const JsonMember& value, Type type, std::size_t depth) {
+  using Kind = JsonMember::Kind;
+  if (value.kind == Kind::null) return out.push_back('n');
+  const auto append_scalar = [&] { core::append_sized(out += 's', canonical_scalar(value, type)); };
+  const bool is_array = value.kind == Kind::array;
+  if ((!is_array && value.kind != Kind::object) || !parser(depth).parse(is_array ? array_as_object(value.text) : value.text)) return append_scalar();
+  auto members = parser(depth).members();
+  if (unwraps_ && members.size() == 1 && append_unwrapped(out, members.front(), type, depth + 1)) return;
+  if (!is_array && type == Type::text) return append_scalar();
+  std::ranges::stable_sort(members, {}, &JsonMember::name);
+  core::append_varint(out += is_array ? '[' : '{', members.size());
+  for (const auto& member : members) {
+    core::append_sized(out, member.name);
+    append(out, member, is_array ? type : Type::json, depth + 1);
+  }
+}
+
+bool CanonicalValues::append_parsed(std::string& out, std::string_view json, Type type) {
+  if (!parser(0).parse("{\"\":" + std::string(json) + "}") || parser(0).members().size() != 1) return false;
+  append(out, parser(0).members().front(), type, 1);
+  return true;
+}
+
+bool CanonicalValues::append_unwrapped(std::string& out, const JsonMember& wrapper, Type type, std::size_t depth) {
+  const auto append_plain = [&](std::string_view text, Type own_type) {
+    append(out, {.name = {}, .kind = JsonMember::Kind::string, .text = text}, type == Type::json ? own_type : type);
+    return true;
+  };
+  if (wrapper.kind == JsonMember::Kind::string) {
+    if (wrapper.name.starts_with("$number")) return append_plain(wrapper.text, Type::decimal);
+    if (wrapper.name == "$date") return append_plain(wrapper.text, Type::timestamptz);
+    return (wrapper.name == "$oid" || wrapper.name == "$uuid") && append_plain(wrapper.text, Type::json);
+  }
+  if (!wrapper.name.starts_with('$') || !parser(depth).parse(wrapper.text) || parser(depth).members().empty()) return false;
+  const auto& inner = parser(depth).members().front();
+  if (wrapper.name == "$date" && inner.name == "$numberLong") {
+    const auto count = std::strtoll(std::string(inner.text).c_str(), nullptr, 10);
+    const auto fraction = std::to_string(1000 + (count % 1000 + 1000) % 1000).substr(1);
+    return append_plain(instant_text(count / 1000 - (count % 1000 < 0), fraction), Type::timestamptz);
+  }
+  const auto bytes = wrapper.name == "$binary" && inner.name == "base64" ? runtime::base64_decode(inner.text) : std::nullopt;
+  return bytes && append_plain("\\x" + runtime::to_hex(*bytes), Type::json);
+}
+
+}  // namespace flexi::tables

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tables/database.hpp"
+
+namespace flexi::tables {
+
+inline bool is_collection(const Schema& table) { return table.engine == "mongodb"; }
+
+/// Which values of a table and its mirror correspond, by the rules of `apply=changes`.
+struct ColumnMapping {
+  struct Side {
+    Schema table{};                ///< for Database::read()
+    std::vector<Column> columns{};  ///< in the same order on both sides, beginning with the key
+    std::string document_column{};  ///< empty: the row itself is the document
+  };
+  Side source{}, mirror{};
+  std::size_t key_size = 0;
+  bool compares_documents = false;
+  bool has_document_keys = false;  ///< the mirror's key is document_key() of the source's
+  std::vector<std::string> missing_columns{}, extra_columns{};
+
+  bool is_exact() const { return source.table.engine == mirror.table.engine; }
+  /// Scans a collection whose fields have columns of their own, because nothing else lists its fields.
+  static core::Result<ColumnMapping> of(Database& source_database, const Schema& source, const Schema& mirror);
+};
+
+}  // namespace flexi::tables

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/verify/row_digest.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "core/bytes.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/murmur.hpp"
+#include "tables/document_key.hpp"
+
+namespace flexi::tables {
+
+using runtime::JsonMember;
+
+namespace {
+
+const JsonMember* find_member(const runtime::JsonMembers& object, std::string_view name) {
+  const auto found = std::ranges::find(object.members(), name, &JsonMember::name);
+  return found == object.members().end() ? nullptr : &*found;
+}
+
+void append_exact(std::string& out, const JsonMember& value) { out.append(1, static_cast<char>(value.kind)).append(value.text); }
+
+void append_hash(std::string& out, std::string_view bytes) {
+  const auto hash = runtime::murmur64(bytes);
+  out.append(reinterpret_cast<const char*>(&hash), sizeof hash);
+}
+
+}  // namespace
+
+RowDigest RowDigest::decode(std::string_view encoded) {
+  core::ByteReader reader(encoded);
+  reader.sized();
+  // With its length, a key has the order of the encoded digests.
+  return {.key = encoded.substr(0, encoded.size() - reader.remaining()), .values = reader.sized(), .label = reader.sized(), .can_look_up = reader.varint() != 0};
+}
+
+std::vector<std::string> differing_columns(std::string_view one, std::string_view other) {
+  std::map<std::string_view, std::array<std::string, 2>> hashes;
+  for (const std::size_t side : {0, 1})
+    for (core::ByteReader reader(side == 0 ? one : other); reader.remaining() > 0;) {
+      auto& pair = hashes[reader.sized()];
+      pair[side] += reader.bytes(sizeof(std::uint64_t));
+    }
+  std::vector<std::string> names;
+  for (const auto& [name, pair] : hashes)
+    if (pair[0] != pair[1]) names.emplace_back(name);
+  return names;
+}
+
+RowDigester::RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side& side)
+    : mapping_(mapping), side_(side), is_exact_(mapping.is_exact()),
+      has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)), cell_values_(has_collection_) {
+  for (std::size_t i = 0; i < side.columns.size(); ++i) columns_by_name_[side.columns[i].name].push_back(i);
+}
+
+core::Result<std::string_view> RowDigester::digest(std::string_view row) {
+  if (!row_.parse(row)) return core::invalid_argument("a row cannot be expressed as JSON");
+  find_cells();
+  key_.clear();
+  values_.clear();
+  bool is_findable = mapping_.key_size > 0;
+  for (std::size_t i = 0; i < mapping_.key_size; ++i) {
+    core::append_sized(key_, canonical(i));
+    is_findable &= can_look_up(i);
+  }
+  for (auto i = mapping_.key_size; i < cells_.size(); ++i) add_value(mapping_.source.columns[i].name, canonical(i));
+  if (mapping_.compares_documents) add_document();
+  if (mapping_.key_size == 0) {
+    append_hash(key_, values_);
+    values_.clear();
+  }
+  encoded_.clear();
+  core::append_sized(encoded_, key_);
+  core::append_sized(encoded_, values_);
+  core::append_sized(encoded_, label());
+  core::append_varint(encoded_, is_findable);
+  return std::string_view(encoded_);
+}
+
+void RowDigester::find_cells() {
+  cells_.assign(side_.columns.size(), nullptr);
+  for (const auto& member : row_.members())
+    if (const auto found = columns_by_name_.find(member.name); found != columns_by_name_.end())
+      for (const auto column : found->second) cells_[column] = &member;
+}
+
+const std::string& RowDigester::canonical(std::size_t column) {
+  text_.clear();
+  if (!cells_[column]) return text_;
+  auto cell = *cells_[column];
+  // MySQL rewrites JSON, and MariaDB does not.
+  if (is_exact_ && !(mapping_.source.columns[column].type == Type::json && side_.table.engine == "mysql")) {
+    append_exact(text_, cell);
+  } else if (mapping_.has_document_keys && column == 0) {
+    text_ = is_source() ? document_key(cell) : cell.text;
+  } else if (cell.kind != JsonMember::Kind::null || !has_collection_) {  // a document has only one kind of null
+    const auto &source = mapping_.source.columns[column], &own = side_.columns[column];
+    const auto& typed = source.type == Type::other && !source.is_array ? mapping_.mirror.columns[column] : source;
+    if (cell.kind == JsonMember::Kind::array && typed.type == Type::text && !typed.is_array) cell.kind = JsonMember::Kind::string;
+    const bool may_be_json = typed.is_array ? cell.text.starts_with('[') : typed.type == Type::json;
+    const bool has_json_values = is_collection(side_.table) || (own.type == Type::json && side_.table.engine != "sqlite");
+    const bool is_json_text = may_be_json && cell.kind == JsonMember::Kind::string && !has_json_values;
+    if (!is_json_text || !cell_values_.append_parsed(text_, cell.text, typed.type)) cell_values_.append(text_, cell, typed.type);
+  }
+  return text_;
+}
+
+void RowDigester::add_value(std::string_view name, std::string_view text) {
+  if (text.empty()) return;
+  core::append_sized(values_, name);
+  append_hash(values_, text);
+}
+
+void RowDigester::add_document() {
+  const auto& column = side_.document_column;
+  if (const auto* stored = find_member(row_, column); !column.empty() && !(stored && nested_.parse(stored->text))) return add_value(column, "no document");
+  auto fields = (column.empty() ? row_ : nested_).members();
+  std::ranges::stable_sort(fields, {}, &JsonMember::name);
+  for (const auto& field : fields) {
+    const auto* origin = has_collection_ ? nullptr : mapping_.source.table.find(field.name);
+    if (origin && (field.kind == JsonMember::Kind::null || !origin->generated.empty())) continue;
+    text_.clear();
+    if (is_exact_ && has_collection_) append_exact(text_, field);
+    else document_values_.append(text_, field, Type::json);
+    add_value(field.name, text_);
+  }
+}
+
+/// A row that a lookup failed to find would pass for deleted, so this allows only keys that mean the same to both databases.
+bool RowDigester::can_look_up(std::size_t column) const {
+  const auto* cell = cells_[column];
+  const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
+  if (!cell || source.name != mirror.name || (source.type != mirror.type && !is_collection(mapping_.mirror.table))) return false;
+  if (is_exact_) return true;
+  if (cell->kind == JsonMember::Kind::string) return source.type == Type::text;
+  return source.type == Type::integer && cell->text.find_first_not_of("-0123456789") == cell->text.npos;
+}
+
+std::string RowDigester::label() const {
+  constexpr std::size_t kMaxValueBytes = 40;
+  const bool has_key = mapping_.key_size > 0;
+  runtime::JsonWriter json;
+  json.begin_object();
+  for (std::size_t i = 0; i < (has_key ? mapping_.key_size : cells_.size()); ++i) {
+    const auto* cell = cells_[i];
+    json.key(mapping_.source.columns[i].name);
+    if (!cell) json.raw("null");
+    else if (!has_key && cell->text.size() > kMaxValueBytes) json.value(std::string(cell->text.substr(0, kMaxValueBytes)) + "…");
+    else if (cell->kind == JsonMember::Kind::string) json.value(cell->text);
+    else json.raw(cell->text);
+  }
+  return json.end_object().take();
+}
+
+}  // namespace flexi::tables

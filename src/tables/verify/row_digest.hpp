@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tables/verify/canonical_value.hpp"
+#include "tables/verify/column_mapping.hpp"
+
+namespace flexi::tables {
+
+/// What the comparison keeps of a row. Encoded digests sort by their keys, so no database's collation matters.
+struct RowDigest {
+  std::string_view key{};     ///< of a table without one, a hash of the row
+  std::string_view values{};  ///< the name and 64-bit hash of each other value that is not NULL
+  std::string_view label{};   ///< a JSON object: the key, or else the row with long values shortened
+  bool can_look_up = false;   ///< both databases find the row by its label
+
+  static RowDigest decode(std::string_view encoded);
+};
+
+/// @param one, other RowDigest::values
+std::vector<std::string> differing_columns(std::string_view one, std::string_view other);
+
+/// Digests the rows of one side of a mapping, which outlives it.
+class RowDigester {
+ public:
+  RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side& side);
+  /// @return the encoded digest, valid until the next call
+  core::Result<std::string_view> digest(std::string_view row);
+
+ private:
+  bool is_source() const { return &side_ == &mapping_.source; }
+  void find_cells();
+  /// @return empty for NULL
+  const std::string& canonical(std::size_t column);
+  void add_value(std::string_view name, std::string_view text);
+  void add_document();
+  bool can_look_up(std::size_t column) const;
+  std::string label() const;
+
+  const ColumnMapping& mapping_;
+  const ColumnMapping::Side& side_;
+  const bool is_exact_, has_collection_;
+  std::map<std::string_view, std::vector<std::size_t>> columns_by_name_;
+  runtime::JsonMembers row_, nested_;
+  CanonicalValues cell_values_, document_values_{false};
+  std::vector<const runtime::JsonMember*> cells_;  ///< for each column; null: NULL
+  std::string text_, key_, values_, encoded_;
+};
+
+}  // namespace flexi::tables

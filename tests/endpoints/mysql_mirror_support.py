@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`flexiconnect mirror` from MySQL or MariaDB to PostgreSQL, and a comparison that uses nothing of the program."""
+
+import collections
+import contextlib
+import json
+import uuid
+
+import mysql_server
+import pytest
+from change_support import Database, MirrorCopy  # noqa: I001  first: it extends the import path
+from mirror_support import Mirror, query
+from waiting import eventually
+
+COLUMNS = "SELECT column_name FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name = %s ORDER BY ordinal_position"
+LOG_STATUS = "SHOW MASTER STATUS" if mysql_server.IS_MARIADB else "SHOW BINARY LOG STATUS"
+
+
+class MysqlDatabase:
+    def __init__(self, server):
+        self.server, self.name = server, "d" + uuid.uuid4().hex[:12]
+        server.run(None, f"CREATE DATABASE {self.name}")
+
+    def sql(self, statement, *values):
+        return self.server.run(self.name, statement, *values)
+
+    def connect(self):
+        return self.server.connect(self.name)
+
+    def url(self, rest="", **login):
+        return self.server.url(self.name + rest, **login)
+
+    def tables(self):
+        return [name for name, kind in self.sql("SHOW FULL TABLES") if kind == "BASE TABLE"]
+
+    def columns(self, table):
+        return [name for (name,) in self.sql(COLUMNS, table)]
+
+
+class MysqlMirror(Mirror):
+    def differences(self, of="rows"):
+        found = {}
+        with self.target.connect() as target:
+            for table in self.source.tables():
+                select = f'''SELECT "{'", "'.join(self.source.columns(table))}" FROM "{table}"'''
+                sides = [counted(self.source.sql(select.replace('"', "`"))), counted(query(target, select))]
+                if sides[0] != sides[1]:
+                    found[table] = [list(one - other)[:3] for one, other in (sides, sides[::-1])]
+        return found
+
+
+def counted(rows):
+    return collections.Counter(tuple(bytes(cell) if isinstance(cell, memoryview) else cell for cell in row) for row in rows)
+
+
+class Feed:
+    """A copy of a database's changes to a file."""
+
+    def __init__(self, source, folder):
+        self.source, self.folder, self.url = source, folder, source.url("?changes=*")
+        self.seen, self.said = 0, ""
+
+    def running(self, *flags, **settings):
+        (self.folder / "copy.log").unlink(missing_ok=True)
+        return contextlib.closing(MirrorCopy(self.folder, self.url, "out.jsonl", *flags, settings=settings))
+
+    def lines(self):
+        file = self.folder / "out.jsonl"
+        return file.read_bytes().split(b"\n")[self.seen : -1] if file.exists() else []
+
+    def wait_for(self, text, copy):
+        eventually(lambda: text.encode() in b"".join(self.lines()) or copy.process.poll() is not None, f"an event with {text}")
+
+    def drain(self, *flags, status=0):
+        """The events since the last call. Fractions keep their text."""
+        with self.running("--drain", *flags) as copy:
+            assert copy.wait(120) == status, copy.said()
+            self.said = copy.said()
+        events = [json.loads(line, parse_float=str) for line in self.lines()]
+        self.seen += len(events)
+        return events
+
+
+@pytest.fixture(scope="module")
+def binlog_server():
+    if reason := mysql_server.why_not():
+        pytest.skip(reason)
+    with mysql_server.Server("--innodb-flush-log-at-trx-commit=2", "--sync-binlog=0") as server:
+        yield server
+
+
+@pytest.fixture
+def feed(binlog_server, tmp_path):
+    return Feed(MysqlDatabase(binlog_server), tmp_path)
+
+
+@pytest.fixture
+def mirror(binlog_server, postgresql, tmp_path):
+    made = MysqlMirror(MysqlDatabase(binlog_server), Database(postgresql), tmp_path)
+    yield made
+    postgresql.delete_database(made.target.name)

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A sharded MongoDB as a source and as a destination. `make test-services` runs it."""
+
+import contextlib
+import json
+
+import pytest
+from mongodb_support import MongoPair  # noqa: I001  first: it extends the import path
+from copying import append_lines, run_copy
+from mongodb_system import Mongodb
+from sharded_mongodb import ShardedCluster
+from waiting import eventually
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    if missing := Mongodb.missing():
+        pytest.skip(missing)
+    with contextlib.closing(ShardedCluster(tmp_path_factory.mktemp("sharded"))) as made:
+        made.start()
+        yield made
+
+
+@pytest.fixture
+def databases(cluster, tmp_path):
+    return MongoPair(cluster.client, cluster.url, tmp_path)
+
+
+def test_a_document_that_moves_to_another_shard_stays_in_the_mirror(cluster, databases):
+    source = cluster.shard(databases.source.name, "t", "k", 60)
+    source.insert_many({"_id": n, "k": n} for n in range(50, 70))
+    databases.use_one_collection()
+    with databases.running():
+        eventually(databases.is_equal, "the snapshot has come")
+        for n in range(50, 70):
+            with cluster.client.start_session() as session, session.start_transaction():
+                if n % 2:  # puts the delete later in its shard's transaction than the insert is in the other's
+                    source.update_one({"_id": n, "k": n}, {"$set": {"seen": True}}, session=session)
+                source.update_one({"_id": n, "k": n}, {"$set": {"k": 119 - n}}, session=session)
+        source.insert_one({"_id": "last", "k": 0})
+        eventually(lambda: databases.mirror.t.find_one("last"), "the last change has come", seconds=60)
+    assert databases.mirror.t.count_documents({}) == 21
+    assert databases.is_equal()
+
+
+def test_a_drain_waits_for_idle_shards(cluster, databases):
+    source = cluster.shard(databases.source.name, "t", "k", 60)
+    databases.use_one_collection()
+    databases.sync()
+    source.insert_many({"k": n} for n in range(10))
+    databases.sync()
+
+
+@pytest.mark.parametrize("option", ["apply=changes", "upsert=yes"])
+def test_upserts_may_change_the_shard_key(cluster, databases, tmp_path, option):
+    mirror = cluster.shard(databases.mirror.name, "t", "k", 50)
+    documents = [{"_id": n, "k": k(n)} for k in (lambda n: n, lambda n: n + n % 2, lambda n: 99 - n if n % 3 else n) for n in range(0, 100, 5)]
+    documents += [{"_id": 1, "k": 1}, {"_id": 1, "k": 90, "large": "x"}, {"_id": 2}]
+    lines = documents
+    if option == "apply=changes":
+        lines = [{"op": "u", "key": {"_id": each["_id"]}, "after": each} for each in documents]
+        lines += [{"op": "u", "key": {"_id": 1}, "after": {"k": 2}, "unchanged": ["large"]}, {"op": "c", "key": {"_id": 3}, "after": {"k": 70}}]
+        lines += [{"op": "d", "key": {"_id": 3}}]
+        documents.append({"_id": 1, "k": 2, "large": "x"})
+    append_lines(tmp_path / "in.jsonl", [json.dumps(line).encode() for line in lines])
+    run_copy(tmp_path, "in.jsonl", databases.url(databases.mirror, option, "t"))
+    assert list(mirror.find().sort("_id")) == [each for _, each in sorted({each["_id"]: each for each in documents}.items())]
+
+
+def test_a_database_is_mirrored_to_other_shard_keys(cluster, databases):
+    source = cluster.shard(databases.source.name, "t", "k", 50)
+    cluster.shard(databases.mirror.name, "t", "other", 50)
+    source.insert_many({"_id": n, "k": n, "other": 99 - n} for n in range(100))
+    databases.sync()
+    source.update_many({"k": {"$lt": 5}}, {"$set": {"other": 1}})
+    source.aggregate([{"$out": "copied"}])
+    databases.sync()
+    source.rename("renamed")
+    databases.sync()
+
+
+def test_one_id_on_two_shards_is_not_merged_silently(cluster, databases):
+    cluster.shard(databases.source.name, "t", "k", 50).insert_many([{"_id": 7, "k": 1}, {"_id": 7, "k": 99}])
+    databases.waits("two shards have a document with the _id 7")

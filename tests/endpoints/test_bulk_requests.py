@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Requests that carry many records, against scripted servers. services_opensearch.py has the real search engines."""
+
+import json
+import pathlib
+import re
+
+from running import System  # noqa: F401, I001  first: it extends the import path
+from certificates import Authority
+from copying import json_lines, run_copy
+from flow_support import action, append, serve, until  # noqa: F401
+from mock_api import make_api  # noqa: F401
+from program import run_cli
+
+STORED = {"status": 201}
+BUSY = {"status": 429, "error": {"type": "rejected_execution_exception", "reason": "the queue is full"}}
+INVALID = {"status": 400, "error": {"type": "document_parsing_exception", "reason": "failed to parse field [v]"}}
+
+
+def scripted(*answers):
+    """A list is the items of a 200."""
+    left = [{"items": [{"index": item} for item in answer]} if isinstance(answer, list) else answer for answer in answers]
+    return lambda request: left.pop(0) if request.method == "POST" else {"version": {"number": "2"}}
+
+
+def test_only_the_failed_items_of_a_200_are_sent_again(make_api, tmp_path):
+    api = make_api(scripted([BUSY, STORED, INVALID], [STORED, STORED]))
+    append(tmp_path / "in.jsonl", [json.dumps({"k": key, "v": value}) for value, key in enumerate("abcac")])
+    done = run_copy(tmp_path, "in.jsonl", f"opensearch://{api.host}/x?key=k", status=1)
+    assert "failed to parse field [v]" in done.said
+    assert " 1 failed" in done.said
+    bodies = [json_lines(request.body) for request in api.requests if request.body]
+    assert [[document["v"] for document in body[1::2]] for body in bodies] == [[3, 1, 4], [3, 2]]
+    versions = [body[0]["index"]["version"] for body in bodies]
+    assert versions == sorted(set(versions))
+
+
+def test_logins_tls_and_a_second_host(make_api, tmp_path):
+    certificate = Authority(tmp_path).sign("own", "IP:127.0.0.1")
+    down, api = make_api(lambda _: (503, b"", {}), certificate=certificate), make_api(scripted([STORED], [STORED]), certificate=certificate)
+    for url, login in ((f"opensearchs://me:pw@{down.host},{api.host}/x?", "Basic bWU6cHc="), (f"elasticsearchs://{api.host}/x?api_key=a2V5&", "ApiKey a2V5")):
+        run_copy(tmp_path, "-", f"{url}ca_file=ca.pem&prefix=search", stdin=b"{}\n")
+        assert (api.requests[-1].path, api.requests[-1].headers["Authorization"]) == ("/search/_bulk", login)
+
+
+def test_mistakes_in_a_search_address(make_api, tmp_path):
+    host = make_api(scripted()).host
+    for source, rest, said in (
+        ("-", "", "names no index"),
+        ("-", "Orders", "lower case"),
+        ("-", "logs-*?apply=changes", "contains '*'"),
+        (f"postgres://{host}/shop?changes=a,b", "x?apply=changes", "several tables"),
+    ):
+        assert said in run_copy(tmp_path, source, f"opensearch://{host}/{rest}", status=1).said
+
+
+def test_a_webhook_batch_in_a_body_as_in_the_manual(make_api, serve, tmp_path):
+    api = make_api(lambda request: (400 if b"refused" in request.body else 204, b"", {}))
+    manual = (pathlib.Path(__file__).parents[2] / "docs/connectors/webhooks.md").read_text()
+    [entry] = [block for block in re.findall(r"```toml\n(.*?)```", manual, re.DOTALL) if "batch_body" in block]
+    texts = [f'line "{number}"\n' for number in range(20)]
+    append(tmp_path / "app.jsonl", [json.dumps({"time": "2026-01-01T00:00:00Z", "message": text}) for text in [*texts[:7], "refused", *texts[7:]]])
+    serve(entry.replace("http://loki:3100", api.url)).expect_dead_letters(1)
+
+    def values():
+        return [value for request in api.requests if b"refused" not in request.body for value in json.loads(request.body)["streams"][0]["values"]]
+
+    until(lambda: len(values()) >= len(texts), "the others arrive")
+    assert values() == [["1767225600000000000", text] for text in texts]
+    assert len(api.requests) < len(texts)
+    assert {request.headers["Content-Type"] for request in api.requests} == {"application/json"}
+    for batch, body, said in ((0, "{{messages}}", "requires batch"), (5, '{"a":"{{ messages }}"}', "must be JSON"), (5, "[]", "must be JSON")):
+        (tmp_path / "flexiconnect.toml").write_text(action(to=[{"url": api.url, "batch": batch, "batch_body": body}]))
+        assert said in run_cli("check-config", cwd=tmp_path).stderr
+
+
+def test_a_200_without_an_outcome_stores_nothing(make_api, tmp_path):
+    api = make_api(scripted(b"<html>", [], [STORED]))
+    assert "is not one of OpenSearch" in run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
+    first, *again = (request.body for request in api.requests if request.body)
+    assert again == [first, first]

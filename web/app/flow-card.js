@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// One flow's sources and destinations, with their controls.
+
+import { administer } from "./api.js";
+import { bytes, h, jointed, notify, time } from "./dom.js";
+import { replayDialog } from "./flow-replay.js";
+import { tones } from "./flow-trouble.js";
+import { formDialog } from "./form-dialog.js";
+import { icon } from "./icons.js";
+import { keyedList } from "./keyed-list.js";
+import { isSteps, perSecond } from "./system-map.js";
+import { texts } from "./texts.js";
+
+const words = texts.flows;
+
+/** @typedef {import("./keyed-list.js").Row} Row */
+/** @typedef {import("./keyed-list.js").Part} Part */
+/** @typedef {{post: (path: string, label: string) => void, tell: (text: string) => void}} Controls */
+
+/** @param {string} text @param {string} label @param {() => void} onclick */
+const control = (text, label, onclick) => h("button", { type: "button", className: "button ghost small", "aria-label": `${text}: ${label}`, onclick }, text);
+
+/** @param {string} label @param {Controls} controls */
+function resetDialog(label, { tell }) {
+  const newIds = h("input", { type: "checkbox" });
+  const act = async () => {
+    const { ok, message } = await administer("POST", "/sources/reset", { label, new_ids: newIds.checked });
+    if (ok) tell(`${label}: ${message}`);
+    return ok ? "" : message;
+  };
+  formDialog({ title: words.reset, about: words.resetAbout(label), submit: words.reset, act }, h("label", { className: "row" }, newIds, words.replay.newIds));
+}
+
+/** @param {Row} row */
+const figuresOf = (row) =>
+  [
+    perSecond(row.per_second),
+    row.pending !== undefined && words.backlog(row.pending),
+    row.pending > 0 && words.oldest(texts.system.time(row.oldest_seconds)),
+    row.delayed > 0 && words.delayed(row.delayed),
+    row.lag !== undefined && words.lag(row.lag.toLocaleString()),
+    row.lag_bytes !== undefined && words.lag(bytes(row.lag_bytes)),
+    row.retained_bytes !== undefined && words.retained(bytes(row.retained_bytes)),
+    row.owner && words.owner(row.owner),
+  ].filter(Boolean).join(" · ");
+
+/**
+ * @param {Row} first
+ * @param {Controls} controls
+ * @returns {Part}
+ */
+function endpoint({ label, source, destination }, controls) {
+  const state = h("span", { className: "pill" });
+  const [figures, why, note] = ["hint number", "why", "hint"].map((className) => h("p", { className, dir: "auto" }));
+  const dead = h("a", { href: `#/failed?${new URLSearchParams({ action: label })}` });
+  let paused = false;
+  const pause = control(words.pause, label, () => controls.post(paused ? "/flows/resume" : "/flows/pause", label));
+  const retry = control(words.retry, label, () => controls.post("/flows/retry", label));
+  const other = source
+    ? control(words.reset, label, () => resetDialog(label, controls))
+    : control(words.replay.open, label, () => replayDialog([label], {}, controls.tell));
+  const element = h(
+    "li",
+    { className: "endpoint", "data-label": label },
+    h("div", { className: "row" }, h("strong", { className: "mono grow" }, ...jointed(source ?? destination)), state),
+    figures,
+    why,
+    note,
+    h("div", { className: "toolbar" }, pause, retry, other, dead),
+  );
+  return {
+    element,
+    show(row) {
+      paused = row.state === "paused";
+      state.dataset.tone = tones[row.state] ?? "quiet";
+      notify(state, words.states[row.state] ?? row.state);
+      notify(figures, figuresOf(row));
+      notify(why, row.because);
+      notify(dead, row.dead_letters && words.dead(row.dead_letters));
+      notify(pause, paused ? words.resume : words.pause);
+      pause.setAttribute("aria-label", `${pause.textContent}: ${label}`);
+      pause.hidden = ["parked", "waiting"].includes(row.state);
+      other.hidden = pause.hidden || Boolean(source && !row.position);
+      retry.hidden = !destination || row.state !== "failing";
+      if (row.held_until) note.replaceChildren(`${words.heldUntil} `, time(row.held_until));
+      else if (row.last_error && !row.because) note.replaceChildren(`${words.lastError} `, time(row.last_error_at), `: ${row.last_error}`);
+      else note.replaceChildren(row.position ? words.position(row.position) : "");
+      note.hidden = !note.textContent;
+    },
+  };
+}
+
+/**
+ * @param {Row} first
+ * @param {Controls} controls
+ * @returns {Part}
+ */
+export function flowCard({ action }, controls) {
+  const [sources, steps, destinations] = [words.sources, words.steps, words.destinations].map((name) =>
+    h("ul", { className: "plain endpoints", "aria-label": `${name}: ${action}` })
+  );
+  const [showSources, showSteps, showDestinations] = [sources, steps, destinations].map((list) =>
+    keyedList(list, ({ label }) => label, (row) => endpoint(row, controls))
+  );
+  const callers = h("p", { className: "endpoint hint" }, words.callers);
+  const middle = h("div", { className: "flow-steps" }, steps, icon("arrow"));
+  const full = h("span", { className: "pill", "data-tone": "bad" }, words.full);
+  const refusing = h("span", { className: "pill", "data-tone": "warn" });
+  const refused = h("p", { className: "notice slim refused" });
+  const element = h(
+    "section",
+    { className: "card flow", "data-action": action, "aria-label": action },
+    h(
+      "div",
+      { className: "card-head" },
+      h("h2", { tabIndex: -1 }, action),
+      full,
+      refusing,
+      h("a", { href: `#/flows/preview?${new URLSearchParams({ action })}`, "aria-label": `${words.preview.open}: ${action}` }, words.preview.open),
+      h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
+    ),
+    refused,
+    h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), middle, destinations),
+  );
+  return {
+    element,
+    show(flow) {
+      showSources(flow.sources);
+      showSteps(flow.destinations.filter(isSteps));
+      showDestinations(flow.destinations.filter((/** @type {Row} */ row) => !isSteps(row)));
+      middle.hidden = !steps.childElementCount;
+      callers.hidden = flow.sources.length > 0;
+      sources.hidden = !callers.hidden;
+      full.hidden = !flow.full;
+      notify(refusing, flow.refusing && texts.access.refusing);
+      notify(refused, flow.refused && words.refused(flow.refused, time(flow.last_refusal_at).textContent, flow.last_refusal));
+    },
+  };
+}

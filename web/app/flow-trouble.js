@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is wrong with a flow, for the table and the navigation.
+
+import { texts } from "./texts.js";
+
+/** @typedef {import("./keyed-list.js").Row} Row */
+/** @typedef {{tone: string, state: string, why: string}} Trouble */
+
+const words = texts.flows;
+/** @type {Record<string, string>} */
+export const tones = { ok: "good", read: "good", following: "good", failing: "bad", paused: "warn", waiting: "warn", parked: "warn" };
+
+/**
+ * @param {Row} flow of GET /flows
+ * @returns {Trouble[]} the worst first
+ */
+export function troublesOf(flow) {
+  /** @param {string} tone */
+  const endpoints = (tone) =>
+    [...flow.sources, ...flow.destinations].filter(({ state }) => tones[state] === tone)
+      .map((row) => ({ tone, state: words.states[row.state], why: [row.source ?? row.destination, row.because].filter(Boolean).join(": ") }));
+  return [
+    ...endpoints("bad"),
+    ...(flow.full ? [{ tone: "bad", state: words.full, why: texts.system.quotaFull(flow.action) }] : []),
+    ...endpoints("warn"),
+    ...(flow.refusing ? [{ tone: "warn", state: words.refusing, why: words.lastRefusal(flow.refused, flow.last_refusal) }] : []),
+    ...(flow.destinations.some((/** @type {Row} */ row) => row.dead_letters > 0) ? [{ tone: "warn", state: words.charts.dead_lettered, why: "" }] : []),
+  ];
+}
+
+/**
+ * @param {Row} system of GET /system
+ * @returns {{failing: number, troubled: number}} counts of flows; the second includes the first
+ */
+export function countTroubles(system) {
+  /** @type {(rows: unknown) => Row[]} */
+  const list = (rows) => (Array.isArray(rows) ? rows : []);
+  /** @type {Map<string, Row>} */
+  const flows = new Map(list(system.destinations).map(({ action }) => [action, { action, sources: [], destinations: [] }]));
+  for (const part of ["sources", "destinations"]) for (const row of list(system[part])) flows.get(row.action)?.[part].push(row);
+  for (const row of [...list(system.quotas), ...list(system.access?.actions)]) Object.assign(flows.get(row.action) ?? {}, row);
+  const worst = [...flows.values()].flatMap((flow) => troublesOf(flow).slice(0, 1));
+  return { failing: worst.filter(({ tone }) => tone === "bad").length, troubled: worst.length };
+}
