@@ -14,6 +14,8 @@ import time
 from typing import Any
 
 import copy_csv
+import copy_opensearch
+import copy_s3
 import flows
 from copy_data import LineCounter, size_of, verify_file, verify_messages, verify_peer, write_input
 from copy_runs import MIB, PEER_PACKAGE, Row, Run, Runner
@@ -25,7 +27,7 @@ sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints"
 MESSAGES = 1_000_000
 LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
 FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
-ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "backlog", "latency", "search"]
+ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search"]
 HEAD = ["copy", "messages", "messages/s", "× peer", "× bare", "× file", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
@@ -149,8 +151,12 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
                 rows.append(measure_files(runner, name, count, options.rounds))
             elif name in copy_csv.ROWS:
                 rows += copy_csv.ROWS[name](runner, count, options.rounds)
+            elif name == "s3":
+                rows += copy_s3.measure(runner, count, options.rounds)
             elif name in SERVERS:
                 rows += measure_server(runner, name, options)
+            elif name == "opensearch":
+                rows.append(copy_opensearch.measure(runner, count, options.rounds))
     finally:
         if rows:
             table(HEAD, [row.cells() for row in rows])

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 
 from copy_data import size_of, verify_file, write_input
+from copy_parquet import measure_parquet
 from copy_runs import Row, Run, Runner
 from copy_steps import measure_steps
 
@@ -52,6 +53,20 @@ def measure_lines(runner: Runner, count: int, rounds: int, with_peer: bool = Tru
     return [row]
 
 
+def measure_avro(runner: Runner, count: int, rounds: int) -> list[Row]:
+    """Writing is timed until the copy exits, because the file appears only then."""
+    writing, reading = Row("JSON Lines → Avro", count), Row("Avro → JSON Lines", count)
+    (table, lines), container = write_table(runner.folder, count), runner.folder / "out.avro"
+    for _ in range(rounds):
+        writing.ours.append(runner.ours([str(lines), str(container)], None))
+        reading.ours.append(copy_to_file(runner, str(container), lines))
+        for file in (container, *runner.folder.glob(".out.avro.*")):
+            file.unlink()
+    table.unlink()
+    lines.unlink()
+    return [writing, reading]
+
+
 def measure_filter(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The filter passes every second message."""
     row, given, wanted = Row("file → file, `--when`", count), write_input(runner.folder / "in.jsonl", count), runner.folder / "wanted.jsonl"
@@ -87,11 +102,38 @@ def measure_table(runner: Runner, count: int, rounds: int) -> list[Row]:
     return [row]
 
 
+def measure_mysql(runner: Runner, count: int, rounds: int) -> list[Row]:
+    """The bare client is LOAD DATA LOCAL. Neither uses TLS."""
+    import mysql_server
+
+    row, (table, lines) = Row("CSV → mysql", count), write_table(runner.folder, count)
+    redo_log = "--innodb-log-file-size=512M" if mysql_server.IS_MARIADB else "--innodb-redo-log-capacity=512M"
+    with mysql_server.Server("--local-infile=1", redo_log) as server:
+        server.run(None, "CREATE DATABASE bench CHARSET utf8mb4")
+        for _ in range(rounds):
+            server.run("bench", f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS})")
+            with server.connect("bench", local_infile=True) as connection:
+                start = time.monotonic()
+                connection.query(f"LOAD DATA LOCAL INFILE '{table}' INTO TABLE bare FIELDS TERMINATED BY ',' ENCLOSED BY '\"' IGNORE 1 LINES")
+                row.bare_seconds.append(time.monotonic() - start)
+            row.ours.append(runner.ours([f"file:{table}?format=csv", server.url("bench/ours?sslmode=disable")], None))
+            if server.run("bench", "SELECT count(*), count(bare.id) FROM ours NATURAL LEFT JOIN bare") != [(count, count)]:
+                sys.exit(f"the table differs from {table}")
+    table.unlink()
+    lines.unlink()
+    return [row]
+
+
 ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
+    "avro": measure_avro,
+    "avro-large": lambda runner, count, _: measure_avro(runner, 10 * count, 1),
     "when": measure_filter,
     "steps": lambda runner, count, rounds: measure_steps(runner, count // 2, rounds),
     "steps-large": lambda runner, count, _: measure_steps(runner, 5 * count, 1),
+    "parquet": measure_parquet,
+    "parquet-large": lambda runner, count, _: measure_parquet(runner, 10 * count, 1),
     "csv": measure_lines,
     "csv-large": lambda runner, count, _: measure_lines(runner, 10 * count, 1, with_peer=False),
     "csv-table": measure_table,
+    "csv-mysql": measure_mysql,
 }

@@ -6,11 +6,11 @@ Every figure is the median of rounds, because absolute figures drift with the ma
 """
 import argparse, os, pathlib, shutil, sys, tempfile
 
-import captures, cluster, copies, embedded, go_rpc, keys, logins, logs_mongodb, mails, transports, users
+import captures, cluster, copies, debezium_changes, embedded, go_rpc, keys, logins, logs_mongodb, mails, many_flows, mirrors, transports, users
 
 PARTS = {"embedded": embedded.measure, "transports": transports.measure, "go_rpc": go_rpc.measure, "rabbitmq": transports.measure_rabbitmq, "logins": logins.measure,
          "postgresql": users.measure, "mongodb": logs_mongodb.measure, "mails": mails.measure, "copies": copies.measure,
-         "cluster": cluster.measure, "captures": captures.measure, "keys": keys.measure}
+         "cluster": cluster.measure, "captures": captures.measure, "debezium": debezium_changes.measure, "mirrors": mirrors.measure, "keys": keys.measure, "many_flows": many_flows.measure}
 
 
 def main():
