@@ -25,6 +25,10 @@ class ScriptedHandler final : public core::Handler {
  public:
   using Script = std::function<Result<Reply>(const Request&, unsigned attempt)>;
   explicit ScriptedHandler(Script script = nullptr) : script_(std::move(script)) {}
+  ~ScriptedHandler() override { before_destruction(); }
+
+  /// A test's variables end before its fixture, whose server may still be delivering.
+  std::function<void()> before_destruction = [] {};
 
   asio::awaitable<Result<Reply>> handle(Request request, core::CallContext context) override {
     bool held;
@@ -110,6 +114,10 @@ class QueueTest : public ::testing::Test {
     queue_ = std::move(EmbeddedQueue::open(environment, options_)).value();
   }
   void serve(core::Handler& handler) { server_ = std::move(queue_->serve(handler)).value(); }
+  void serve(ScriptedHandler& handler) {
+    handler.before_destruction = [this] { stop_server(std::chrono::milliseconds(0)); };
+    serve(static_cast<core::Handler&>(handler));
+  }
   void stop_server(std::chrono::milliseconds grace = std::chrono::seconds(5)) {
     if (server_) run(server_->stop({grace}));
     server_.reset();

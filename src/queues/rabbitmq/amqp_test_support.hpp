@@ -140,6 +140,11 @@ class Foreigner {
 /// Stores what it is given, by id; fails as it is told.
 class Store final : public core::Handler {
  public:
+  ~Store() override { before_destruction(); }
+
+  /// A test's variables end before its fixture, whose servers may still be delivering.
+  std::function<void()> before_destruction = [] {};
+
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     std::string data = request.action;
     if (auto* entry = request.payload.get_if<core::LogEntry>()) data = entry->data;
@@ -220,12 +225,21 @@ class AmqpTest : public ::testing::Test {
   }
 
   AmqpTransport& transport() { return *transports_.emplace_back(std::move(make_transport(options, process)).value()); }
+  void stop_servers_with(core::Handler& handler) {
+    if (auto* store = dynamic_cast<Store*>(&handler))
+      store->before_destruction = [this] {
+        for (auto& s : servers_)
+          if (s) stop_now(*s, 1s);
+      };
+  }
   core::Server& serve(AmqpTransport& t, core::Handler& handler) {
+    stop_servers_with(handler);
     auto& s = *servers_.emplace_back(std::move(t.serve(handler).value()));
     eventually([&] { return t.consuming(); });
     return s;
   }
   core::Server& serve_requests(AmqpTransport& t, core::Handler& handler) {
+    stop_servers_with(handler);
     auto& s = *servers_.emplace_back(std::move(t.serve_requests(handler).value()));
     eventually([&] { return t.consuming(); });
     return s;

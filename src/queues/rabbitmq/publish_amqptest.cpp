@@ -148,6 +148,7 @@ TEST_F(AmqpTest, StartsWithoutRabbitMqSaysSoAndRecovers) {
   options.url = url;
   Store store;
   auto& t = transport();
+  stop_servers_with(store);
   servers_.push_back(std::move(t.serve(store).value()));
   auto& client = connect(t);
   const auto start = std::chrono::steady_clock::now();
