@@ -235,6 +235,8 @@ class Journal {
 
   /// Whether entries may have an origin, a cell format or an input id, which 0.2.0 would misread. Once true, it stays so. Does not block.
   virtual bool has_extended_entries() const { return true; }
+  /// Whether requests are sharing its commits, so that a large transaction would delay their callers. Does not block.
+  virtual bool is_contended() const { return false; }
   virtual Result<Snapshot> load() = 0;
   /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of it
   virtual Result<void> commit(const Transaction& transaction) = 0;

@@ -15,7 +15,9 @@ namespace {
 
 constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::seconds(1), .longest = std::chrono::seconds(30)};
 // What one source may have waiting for a commit. This also bounds how long the commit delays other users of the database.
-constexpr std::size_t kMaxUncommittedBytes = 2 << 20, kMaxUncommittedBatches = 4096;
+constexpr std::size_t kMaxUncommittedFullBatches = 2, kMaxUncommittedBatches = 4096;
+/// A full batch while requests share the journal's commits.
+constexpr std::size_t kContendedBatchBytes = 64 << 10;
 /// A record with a text id costs an index entry, which takes about as long to commit as this many bytes.
 constexpr std::size_t kIndexEntryCost = 512;
 /// How long a stopping source waits for a journal that does not commit.
@@ -141,6 +143,8 @@ void SourceReader::begin_batch() {
   batch_->reserve(last_bytes + last_bytes / 16);
   open_ = {.batch = batch_};
   batch_limit_ = 0;
+  // A source without positions, such as syslog over UDP, may lose what it leaves waiting.
+  max_batch_bytes_ = !partition_.empty() && environment_.journal.is_contended() ? kContendedBatchBytes : kMaxBatchBytes;
 }
 
 std::size_t SourceReader::records_until_limit() const { return spec_.limit == 0 ? kMaxBatchRecords : spec_.limit - std::min(spec_.limit, pushed_); }
@@ -192,7 +196,7 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
     batch_->add(entry);
   }
   complete_ |= spec_.limit != 0 && batch_->size() >= records_until_limit();
-  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < kMaxBatchBytes;
+  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < max_batch_bytes_;
 }
 
 void SourceReader::wait_for_room() {
@@ -202,7 +206,7 @@ void SourceReader::wait_for_room() {
                                {{"source", spec_.identity.display},
                                 {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from memory, and the journal stays short.
-  if (batch_->bytes().size() < kMaxBatchBytes / 2) return;
+  if (batch_->bytes().size() < max_batch_bytes_ / 2) return;
   // Steps take longer than reading, so their next run must be ready when one ends.
   const bool has_steps = flow_.is_for_steps(flow_.input_cursors());
   flow_.wait(kMaxYield, [this, has_steps] {
@@ -250,7 +254,7 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
 }
 
 std::size_t SourceReader::capacity() const {
-  if (uncommitted_bytes_ >= kMaxUncommittedBytes || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
+  if (uncommitted_bytes_ >= kMaxUncommittedFullBatches * max_batch_bytes_ || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
   const auto quota = flow_.quota();
   return quota.full ? 0 : std::min({static_cast<std::size_t>(environment_.limits.max_messages - quota.messages), kMaxBatchRecords, records_until_limit()});
 }

@@ -100,6 +100,7 @@ class SourceReader final : private core::Intake {
   std::atomic<bool> stopping_ = false, retry_now_ = false;
   std::atomic<std::uint64_t> lag_ = kUnknownLag;
   std::atomic<std::uint64_t> committed_ = 0;
+  std::atomic<std::size_t> max_batch_bytes_ = kMaxBatchBytes;
   std::atomic<std::size_t> uncommitted_batches_ = 0, uncommitted_bytes_ = 0;
 
   mutable std::mutex mutex_;  ///< the next two members

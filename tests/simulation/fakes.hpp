@@ -70,6 +70,9 @@ class InterceptedJournal final : public core::Journal {
     return count.step().value() ? count.integer(0) : 0;
   }
 
+  bool is_contended() const override { return contended; }
+
+  bool contended = false;
   const std::unique_ptr<core::Journal> real;
   std::function<Result<void>(const core::Transaction&)> on_commit = [this](auto& transaction) { return real->commit(transaction); };
 

@@ -250,6 +250,25 @@ TEST_F(Scenario, AReassignmentCannotBypassItsActionsShape) {
   EXPECT_THAT(stored, ElementsAre("{}"));
 }
 
+TEST_F(Scenario, OnlySourcesWithPositionsShrinkTheirBatchesBesideRequests) {
+  const auto batch_kib = [this](bool contended, std::string_view partition) {
+    journal.contended = contended;
+    std::uint64_t count = 0;
+    flow.sources = {scripted_source(named("orders", "in"), false, [&count, partition](core::Intake& intake) -> Result<void> {
+      const std::string value(1024, 'x');
+      intake.add({.value = value}, {partition, 0});
+      intake.push();
+      while (intake.add({.value = value}, {partition, ++count})) continue;
+      return core::ok();
+    })};
+    start();
+    return count;
+  };
+  EXPECT_LE(batch_kib(true, "partition"), 64);
+  EXPECT_GE(batch_kib(false, "partition"), 900);
+  EXPECT_GE(batch_kib(true, ""), 900);
+}
+
 TEST(StoredNames, PositionIdsKeepTheirValues) {
   const auto id = pipeline::position_id(pipeline::partition_base("orders\nkafka://one/orders", "0"), 17, {.value = "{}", .key = "a"});
   EXPECT_EQ(core::Entry{.position_id = id}.id(), "7ea491f08e040b8004da4d5c2844e0b6");

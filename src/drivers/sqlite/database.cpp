@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
+#include <atomic>
 #include <boost/asio/post.hpp>
 #include <condition_variable>
 #include <deque>
@@ -65,6 +67,7 @@ struct Database::Impl {
   bool healthy = true;  ///< the last commit succeeded; the writer's thread only
   std::chrono::steady_clock::time_point last_idle_work{};
   std::function<bool(Connection&)> idle_work;
+  std::atomic<std::chrono::steady_clock::time_point> last_request{};
 
   std::mutex read_mutex;
   std::condition_variable read_wake;
@@ -247,6 +250,7 @@ void Database::Impl::write_loop() {
     idle_work_left = true;
     lock.unlock();
     const auto outcome = commit(batch);
+    if (std::ranges::any_of(batch, [](const auto& job) { return static_cast<bool>(job->executor()); })) last_request = std::chrono::steady_clock::now();
     report_health(outcome.unhealthy ? &*outcome.unhealthy : nullptr);
     lock.lock();
     write_bytes -= bytes_of(batch);
@@ -347,6 +351,8 @@ core::Result<void> Database::write_blocking(const std::function<core::Result<voi
   FLEXI_TRY(submit(std::move(blocking)));
   return answer.get();
 }
+
+bool Database::has_recent_requests() const { return std::chrono::steady_clock::now() - impl_->last_request.load() < std::chrono::milliseconds(50); }
 
 core::Result<void> Database::submit_read(runtime::UniqueFunction<void(Connection&)> job) {
   {

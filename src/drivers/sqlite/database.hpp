@@ -83,6 +83,9 @@ class Database {
   /// As write(), for a thread that may block and is not a shard. The job's statements are undone together.
   core::Result<void> write_blocking(const std::function<core::Result<void>(Connection&)>& job);
 
+  /// Whether a job of write(), which serves requests, was committed in the last 50 ms.
+  bool has_recent_requests() const;
+
   /// A small job for when the writer has nothing else to do (indexing, retention), in its own transaction. It does a
   /// little (some ms) and returns whether more is left; it is asked again, between batches, until it says no, then
   /// after further writes. None takes it away: once this has returned it does not run any more, and what it refers to may go.

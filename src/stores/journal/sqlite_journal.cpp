@@ -179,6 +179,7 @@ class DatabaseJournal final : public SqliteJournal {
   DatabaseJournal(drivers::sqlite::Database& database, std::string path) : database_(database), path_(std::move(path)) {}
 
  private:
+  bool is_contended() const override { return database_.has_recent_requests(); }
   Result<void> transact(const Job& job) override { return database_.write_blocking(job); }
 
   Result<Lease> reader() override {
