@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alert rules. The severity page needs attention now, and ticket today. docs/deployment/monitoring.md says what to do about each.
+# Alert rules. The severity page needs attention now, and ticket today. docs/deployment/monitoring.md lists them.
 groups:
   - name: flexiconnect-messages
     rules:

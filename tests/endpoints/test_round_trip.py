@@ -41,7 +41,7 @@ PIECES = (
 def documented_table():
     section = PAGE.read_text().split("### What each connector carries")[1].split("\n#")[0]
     head, *rows = ([cell.strip() for cell in line.split("|")] for line in re.findall(r"^\| (.*) \|$", section, re.MULTILINE))
-    return {row[0]: dict(zip(head[1:], row[1:], strict=True)) for row in rows}
+    return {name: dict(zip(head[1:], row[1:], strict=True)) for row in rows for name in row[0].split(", ")}
 
 
 def any_value(rng):

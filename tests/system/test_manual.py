@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The manual's links, test names and generated pages are current, and its first steps and recipes run as written."""
 
+import contextlib
 import datetime
 import decimal
 import json
 import os
 import re
 import shutil
+import sqlite3
 import subprocess
 import sys
 
@@ -136,8 +138,11 @@ def url_of(server, database):
 
 def test_the_readme(reader):
     reader.start()
-    assert json.loads(reader.follow((ROOT / "README.md").read_text().partition("## Try it")[2]))["error"] is False
-    assert reader.records("people.jsonl") == [{"id": "1", "name": "Ada"}, {"id": "2", "name": "Grace"}]
+    output = reader.follow((ROOT / "README.md").read_text().partition("## Try it")[2])
+    assert json.JSONDecoder().raw_decode(output)[0]["error"] is False
+    assert "orders: 2 rows, equal" in output
+    with contextlib.closing(sqlite3.connect(reader.folder / "mirror.db")) as mirror:
+        assert mirror.execute("SELECT id, name, total FROM orders ORDER BY id").fetchall() == [(1, "ADA", 250), (3, "GRACE", 120)]
 
 
 def test_first_requests(reader):
