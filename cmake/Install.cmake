@@ -22,10 +22,14 @@ function(flexi_install_program component prefix zsh_folder)
   set(program ${CMAKE_BINARY_DIR}/flexiconnect)
   set(doc ${prefix}share/doc/flexiconnect)
   install(TARGETS flexiconnect RUNTIME DESTINATION ${prefix}bin COMPONENT ${component})
-  install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${doc} COMPONENT ${component})
+  # The README, and what the manual links to outside docs/ and examples/.
+  foreach(page README.md CHANGELOG.md LICENSE ARCHITECTURE.md CONTRIBUTING.md bench/README.md src/pipeline/README.md tests/released/README.md)
+    get_filename_component(folder ${doc}/${page} DIRECTORY)
+    install(FILES ${CMAKE_SOURCE_DIR}/${page} DESTINATION ${folder} COMPONENT ${component})
+  endforeach()
   # By extension, because a recipe that was run in the clone leaves its secret and its messages there.
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/examples DESTINATION ${doc} COMPONENT ${component}
-          FILES_MATCHING REGEX "[.](md|png|toml|py|cpp)$" PATTERN customers.csv REGEX "/(__pycache__|flexiconnect-data|logs)$" EXCLUDE)
+          FILES_MATCHING REGEX "[.](md|png|svg|toml|py|cpp)$" PATTERN customers.csv REGEX "/(__pycache__|flexiconnect-data|logs)$" EXCLUDE)
   foreach(folder ${prefix}share/flexiconnect ${doc})  # the manual links to the second copy
     install(DIRECTORY ${CMAKE_SOURCE_DIR}/schemas DESTINATION ${folder} COMPONENT ${component}
             FILES_MATCHING PATTERN "*.proto" PATTERN "*.capnp" PATTERN "*.yaml" PATTERN "*.sql")
@@ -37,4 +41,3 @@ function(flexi_install_program component prefix zsh_folder)
 endfunction()
 
 flexi_install_program(local "" site-functions)
-install(FILES ${CMAKE_SOURCE_DIR}/LICENSE ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/flexiconnect COMPONENT local)

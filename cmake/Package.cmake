@@ -12,11 +12,12 @@ install(FILES ${debian}/sysctl.conf DESTINATION usr/lib/sysctl.d RENAME 00-flexi
 file(GLOB settings CONFIGURE_DEPENDS ${debian}/*.env)
 install(FILES ${settings} DESTINATION etc/flexiconnect PERMISSIONS OWNER_READ OWNER_WRITE COMPONENT deb)
 install(FILES ${debian}/initial/flexiconnect.toml ${debian}/initial/services.toml DESTINATION usr/share/flexiconnect/initial COMPONENT deb)  # for postinst
-install(FILES ${debian}/copyright ${CMAKE_SOURCE_DIR}/docs/deployment/packages.md DESTINATION ${doc} COMPONENT deb)  # the units refer to packages.md
+install(FILES ${debian}/copyright DESTINATION ${doc} COMPONENT deb)
+# The units refer to this copy of the page, whose relative links must start from its new place.
+flexi_install_output(deb ${doc}/packages.md sed -E "s,[(]([a-zA-Z./-]+[.]md[#)]),(docs/deployment/\\\\1,g" ${CMAKE_SOURCE_DIR}/docs/deployment/packages.md)
 install(FILES ${debian}/lintian-overrides DESTINATION usr/share/lintian/overrides RENAME flexiconnect COMPONENT deb)
 configure_file(${debian}/changelog ${CMAKE_BINARY_DIR}/debian/changelog @ONLY)
 flexi_install_output(deb ${doc}/changelog.gz gzip -9nc ${CMAKE_BINARY_DIR}/debian/changelog)
-flexi_install_output(deb ${doc}/CHANGELOG.md.gz gzip -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME flexiconnect)

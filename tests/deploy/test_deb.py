@@ -8,6 +8,7 @@ import stat
 import subprocess
 
 from deb_package import BINARY, ENVIRONMENT, ROOT, package  # noqa: F401  a fixture
+from installed_manual import check_links
 
 UNITS = "/usr/lib/systemd/system/"
 
@@ -22,6 +23,10 @@ def test_it_holds_what_a_service_needs(package):
               "/usr/share/bash-completion/completions/flexiconnect", "/usr/share/doc/flexiconnect/copyright", "/usr/share/doc/flexiconnect/packages.md"}
     assert wanted <= package.files()
     assert "compile" not in "".join(sorted(package.files())), "no build files"
+
+
+def test_its_manual_has_no_dead_link(package):
+    check_links(package.path("/usr/share/doc/flexiconnect"))
 
 
 def test_only_root_reads_the_settings_and_nobody_else_writes_anything(package):

@@ -4,13 +4,13 @@
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 
 import httpx
 import pytest
 from deb_package import BINARY, ENVIRONMENT, ROOT
+from installed_manual import check_links
 
 FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grpc", "rpc")]
 
@@ -23,13 +23,6 @@ def run(*command, cwd=None, umask=-1, **variables):
 
 def files_in(folder):
     return {str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()}
-
-
-def check_links(manual):
-    """Only what is written for contributors is missing."""
-    links = {(page.parent / link).resolve() for page in manual.rglob("*.md") for link in re.findall(r"\]\(([^)\s#:]+)[)#]", page.read_text())}
-    assert manual / "examples/README.md" in links
-    assert {link.relative_to(manual).parts[0] for link in links if not link.exists()} <= {"ARCHITECTURE.md", "CONTRIBUTING.md", "bench", "tests"}
 
 
 def check_first_request(command, cwd):
@@ -96,6 +89,7 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     (root / "bin/flexiconnect").symlink_to("/opt/bin/flexiconnect")
     assert files_in(root / "opt") >= {"lib/librdkafka.so.1", "lib/libpq.so.5", "lib/libmosquitto.so.1", "share/doc/flexiconnect/licences/librdkafka1"}
     assert "Chart.js" in (root / "opt/share/doc/flexiconnect/licences/libjs-chart.js").read_text()
+    check_links(root / "opt/share/doc/flexiconnect")
 
     program = ["chroot", root, "/bin/flexiconnect"]
     check_first_request(program, tmp_path)
