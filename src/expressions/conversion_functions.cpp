@@ -110,4 +110,11 @@ Decimal Decimal::of(std::string_view number) {
   return decimal;
 }
 
+int compare_numbers(std::string_view left, std::string_view right) {
+  const auto a = Decimal::of(left), b = Decimal::of(right);
+  if (a.sign != b.sign) return a.sign - b.sign;
+  if (a.exponent != b.exponent) return a.exponent < b.exponent ? -a.sign : a.sign;
+  return a.sign * std::clamp(a.digits.compare(b.digits), -1, 1);
+}
+
 }  // namespace flexi::expressions

@@ -168,16 +168,79 @@ TEST(Expression, ExtractsJsonWithItsType) {
              {"(SELECT group_concat(b.atom) FROM json_each('[[true,0],[false]]') a, json_tree(a.value) b)", R"("true,0,false")"},
              {"(SELECT group_concat(value) FROM (SELECT value FROM json_each('[2,1]') ORDER BY value))", R"("1,2")"}})
     EXPECT_EQ(value_of(text), expected) << text;
-  EXPECT_THAT(value_of("(SELECT value FROM json_each(payload) WHERE key = 'id')"), HasSubstr("exceeds 64 bits"));
+  EXPECT_EQ(value_of("(SELECT value FROM json_each(payload) WHERE key = 'id')"), "12345678901234567890123");
   EXPECT_EQ(value_of("json_array(payload ->> 'paid', json_extract(payload, '$.paid'))", kCompatible), "[1,1]");
+}
+
+TEST(Expression, SubqueriesKeepTypesAndDigits) {
+  const std::string sorted = R"([null,false,0.10000000000000000001,true,9,19.90,12345678901234567890123,12345678901234567890124,"7",[1.0],{"a":true}])";
+  const auto json = R"({"all":)" + sorted + "}";
+  for (const std::string rows :
+       {"SELECT value FROM json_each($.all)", "SELECT * FROM (SELECT * FROM json_each($.all) ORDER BY key DESC LIMIT 99) ORDER BY value",
+        "SELECT value FROM json_each($.all) GROUP BY 1", "SELECT DISTINCT coalesce(value, null) AS value FROM json_each($.all) ORDER BY 1 COLLATE NOCASE",
+        "SELECT value FROM json_each($.all) UNION SELECT value FROM json_each($.all) ORDER BY value",
+        "WITH t(v) AS MATERIALIZED (SELECT value FROM json_each($.all)) SELECT v value FROM t", "SELECT max(value) AS value FROM json_each($.all) GROUP BY key",
+        "SELECT last_value(value) OVER (ORDER BY key) AS value FROM json_each($.all)"})
+    EXPECT_EQ(result_of("(SELECT json_group_array(value) FROM (" + rows + "))", {.record = {.value = json}}), sorted) << rows;
+  for (const auto& [text, expected] :
+       Cases{{"(SELECT value FROM json_each($.lines) ORDER BY value ->> 'n' DESC)", R"({"n":2})"},
+             {"SELECT $.paid UNION SELECT $.total ORDER BY 1", "true"},
+             {"(SELECT json_group_array(value) FROM (SELECT value FROM json_each('[true,1,1.0,1.00]') ORDER BY -key))", "[1.00,1.0,1,true]"},
+             {"(SELECT value FROM json_each($.total))", "120.50"},
+             {"(SELECT json_array(json_group_array($.paid), row_number() OVER ()))", "[[true],1]"},
+             {"$.id IN (SELECT $.next)", "false"},
+             {"120.5 IN (SELECT value FROM json_each(payload))", "true"},
+             {"(SELECT count(DISTINCT column1) FROM (VALUES ($.id), ($.next), ($.total), (120.5)))", "3"}})
+    EXPECT_EQ(value_of(text), expected) << text;
+  EXPECT_EQ(result_of("(SELECT a + 1 FROM (SELECT $.a AS a UNION SELECT $.a))", {.record = {.value = R"({"a":"9"})"}, .is_csv_row = true}), "10");
+  for (auto* text : {"(SELECT 1 WHERE $.note)", "(SELECT 9223372036854775807 + 1 ORDER BY 1)", "(SELECT 1 FROM json_each($.note))",
+                     "(SELECT 1 FROM json_each(payload, 'lines'))", "(SELECT 1 FROM json_each(payload, '$.lines[0'))"})
+    EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
+}
+
+TEST(Expression, SubqueriesAgreeWithSqlite) {
+  const core::Entry entry{.record = {.value = R"({"n":[10,9,2.5,9,-1],"s":["b","A","a","B ",""],"o":{"a b":[{"c":null},[]],"d":{},"1":2}})"}};
+  const std::string prefix = "(WITH n AS (SELECT * FROM json_each(payload, '$.n')), s(t) AS (SELECT value FROM json_each(payload, '$.s')), q(x) AS (";
+  for (auto* rows :
+       {"SELECT value FROM n UNION SELECT t FROM s UNION SELECT 3 ORDER BY 1 DESC",
+        "SELECT value * 2 + 0.25 FROM n UNION ALL SELECT 3 ORDER BY value * 2 + 0.25 LIMIT 4 OFFSET (SELECT 1)",
+        "SELECT action UNION SELECT value FROM n EXCEPT SELECT 9.0 ORDER BY (1) COLLATE BINARY",
+        "SELECT key FROM n INTERSECT SELECT rowid FROM json_each('[1,2]') LIMIT 1, 2",
+        "SELECT t FROM s ORDER BY t COLLATE NOCASE DESC NULLS LAST, length(t), t",
+        "SELECT DISTINCT t FROM (SELECT t COLLATE NOCASE FROM s)",
+        "SELECT t FROM s WHERE t = 'B' COLLATE RTRIM OR t COLLATE NOCASE IN (SELECT 'a')",
+        "SELECT 0 + (max(t || '') = 'B' COLLATE NOCASE) FROM s",
+        "SELECT count(*) c FROM n GROUP BY value > 2, type HAVING c > 0 ORDER BY c DESC",
+        "SELECT end - offset + \"a b\" FROM (SELECT key AS end, 1 offset, 2 'a b', n.* FROM n)",
+        "SELECT a.key FROM n a JOIN (SELECT 9.0 AS value UNION SELECT 2.5) USING (value) ORDER BY 1",
+        "SELECT b.key FROM (n AS a LEFT JOIN n b ON a.value = b.value + 1), s WHERE t = ''",
+        "SELECT key FROM n WHERE (key, value) IN (VALUES (1, 9), (2, 2.5)) OR (key, value) = (SELECT 0, 10.0) OR (key, 1) IN ((4, 1), (7, 7))",
+        "SELECT key FROM n WHERE (value, 0) > (SELECT * FROM (VALUES (9, 0))) OR value IN ((SELECT -1)) OR key IN ((SELECT 1), 7)",
+        "WITH v AS (SELECT value FROM n) SELECT 1 WHERE 9 IN v AND 8 NOT IN v AND NOT EXISTS (SELECT * FROM v WHERE value > 10)",
+        "SELECT sum(key) OVER (w RANGE BETWEEN 1 PRECEDING AND CURRENT ROW) FROM n WINDOW v AS (), w AS (PARTITION BY type ORDER BY value)",
+        "SELECT lag(value, 1, 0) OVER (ORDER BY value DESC, key) FROM n",
+        "SELECT key FROM (SELECT key, max(value + 0) FILTER (WHERE key > 1) FROM n)",
+        "SELECT (SELECT count(*) FROM n b WHERE b.value < n.value) FROM n ORDER BY CAST(value AS DECIMAL(9, 2))",
+        "SELECT CASE WHEN key > 1 THEN typeof(value) END FROM n UNION ALL SELECT typeof(v) FROM (SELECT 2.0 v UNION SELECT x'00' UNION SELECT t FROM s)",
+        "SELECT json_array(key, type, atom, fullkey, path) || '' FROM json_tree(payload)",
+        "SELECT b.fullkey || a.fullkey FROM json_tree(payload, '$.o') a JOIN json_tree(payload, '$.o') b ON b.parent = a.id ORDER BY 1",
+        "SELECT json_array(e.key, e.fullkey, e.path, e.parent) || '' FROM (VALUES ('$.o'), ('$.o.d'), ('$.n[#-1]'), ('$.o.\"a b\"[0]'), ('$.x'), ('$[0]'), "
+        "(null)),"
+        " json_each(payload, column1) e"}) {
+    const auto text = prefix + rows + ") SELECT json_group_array(x) FROM q)";
+    const auto expected = result_of(text, entry, kCompatible);
+    EXPECT_THAT(expected, StartsWith("[")) << rows;
+    EXPECT_EQ(result_of(text, entry), expected) << rows;
+  }
 }
 
 TEST(Expression, CutsNoTextAtNul) {
   const core::Entry entry{.record = {.value = R"({"a":"x\u0000y"})"}};
   for (auto* text : {"substr($.a, 1)", "length($.a)", "$.a LIKE '%y'", "$.a || '' NOT GLOB '*y'", "like('%y', $.a)", "printf('%s', $.a)", "quote($.a)",
-                     "replace($.a, char(0), '')", "trim($.a, char(0))", "date('2026-01-01' || char(0))", "(SELECT value FROM json_each(payload))"})
+                     "replace($.a, char(0), '')", "trim($.a, char(0))", "date('2026-01-01' || char(0))"})
     EXPECT_THAT(result_of(text, entry), HasSubstr("has a NUL character")) << text;
-  for (auto* text : {"trim($.a)", "replace($.a, 'y', 'y')", "lower($.a)", "$.a || ''", "json_array($.a) ->> 0", "(SELECT group_concat($.a))"})
+  for (auto* text : {"trim($.a)", "replace($.a, 'y', 'y')", "lower($.a)", "$.a || ''", "json_array($.a) ->> 0", "(SELECT group_concat($.a))",
+                     "(SELECT value FROM json_each(payload))"})
     EXPECT_EQ(result_of(text, entry), R"("x\u0000y")") << text;
   EXPECT_EQ(result_of(R"(substr(regexp_replace($.a, '\x00', ''), 2))", entry), R"("y")");
 }

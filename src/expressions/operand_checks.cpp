@@ -63,24 +63,8 @@ Result<Value> text_without_nul(const Call& call) {
   return Value::string(call.text(0));
 }
 
-/// json_each() ends a string at an escaped NUL.
-Result<Value> require_iterable(const Call& call) {
-  const auto json = call.text(0);
-  for (auto at = json.find('\\'); at != json.npos; at = json.find('\\', at + 2))
-    if (json.substr(at + 1).starts_with("u0000")) return operand_error(call, " has a NUL character, where SQLite would stop reading (use the step `split`)");
-  return refuse_nul(call);
-}
-
 /// The result of `->` is JSON, so it arrives with its type and spelling, which `->>` would lose.
 Result<Value> keep_extracted(const Call& call) { return call.arguments[0]; }
-
-/// The columns `value` and `type` of json_each().
-Result<Value> restore_element(const Call& call) {
-  const auto type = call.text(1);
-  if (type == "true" || type == "false") return Value::boolean(type == "true");
-  if (type == "integer" && !call.arguments[0].to_integer()) return operand_error(call, " exceeds 64 bits, and would be rounded (use the step `split`)");
-  return call.arguments[0];
-}
 
 Result<Value> require_scalar(const Call& call) {
   const auto& value = call.arguments[0];
@@ -106,13 +90,6 @@ Result<Value> divide(const Call& call) {
   // Rounding must not reach another integer, or floor() of a time in nanoseconds would give the next second.
   const double least = std::abs(static_cast<double>(whole));
   return Value::real(std::copysign(std::clamp(std::abs(quotient), least, std::nextafter(least + 1, least)), quotient), call.arena());
-}
-
-int compare_numbers(std::string_view left, std::string_view right) {
-  const auto a = Decimal::of(left), b = Decimal::of(right);
-  if (a.sign != b.sign) return a.sign - b.sign;
-  if (a.exponent != b.exponent) return a.exponent < b.exponent ? -a.sign : a.sign;
-  return a.sign * std::clamp(a.digits.compare(b.digits), -1, 1);
 }
 
 enum class Comparison { equality, order };
@@ -199,10 +176,8 @@ constexpr Function kChecks[] = {
     {"_scalar(value, name)", require_scalar, kValues},
     {"_without_nul(value, name)", text_without_nul},
     {"_quotable(value, name)", refuse_nul},
-    {"_iterable(value, name)", require_iterable},
     {"_extracted(value, name)", keep_extracted, kValues},
     {"_extracted_text(value, name)", keep_extracted},
-    {"_element(value, type, name)", restore_element, kValues},
     {"_without_unit(value, name)", refuse_ancient_day, kValues},
     {"_divide(left, right, name)", divide<Division::quotient>, kValues},
     {"_remainder(left, right, name)", divide<Division::remainder>, kValues},

@@ -2,19 +2,14 @@
 #include "expressions/rewriter.hpp"
 
 #include "expressions/functions.hpp"
+#include "expressions/query_rewriter.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::expressions {
 
 namespace {
 
-/// What is known of an operand before it is evaluated. An `opaque` one must not be wrapped: a row, NULL, or text with a collation.
-enum class Type { unknown, number, text, boolean, opaque };
-
-struct Operand {
-  std::size_t first = 0, last = 0;  ///< its tokens
-  Type type = Type::unknown;
-};
+using Type = Operand::Type;
 
 /// Source: https://sqlite.org/lang_expr.html section 2
 enum class Precedence { none, logical_or, logical_and, equality, order, bits, sum, product, concatenation, collation };
@@ -33,8 +28,7 @@ Precedence precedence_of(const Token& token) {
 
 bool starts_operand(const Token& token) {
   if (token.kind == Token::Kind::symbol) return token.is_any({"(", "-", "+", "~"});
-  return token.kind != Token::Kind::end && !token.is_any({"select", "distinct", "all", "from", "where", "by", "having", "limit", "offset", "as", "on", "join",
-                                                          "values", "when", "then", "else", "end", "and", "between"});
+  return token.kind != Token::Kind::end && !token.is_any({"distinct", "all", "when"});
 }
 
 bool is_date_function(const Token& name) { return name.is_any({"date", "time", "datetime", "julianday", "unixepoch", "strftime"}); }
@@ -47,7 +41,6 @@ std::string_view argument_check(const Token& name, std::size_t index) {
   if (name.is_any({"like", "glob"}) || (name.is_any({"printf", "format"}) && index == 0)) return "_without_nul";
   if (name.is_any({"trim", "ltrim", "rtrim", "replace"}) && index == 1) return "_without_nul";
   if (name.is("quote")) return "_quotable";
-  if (name.is_any({"json_each", "json_tree"}) && index == 0) return "_iterable";
   if (name.is_any({"trim", "ltrim", "rtrim", "replace", "instr", "hex", "group_concat", "concat", "concat_ws"})) return "string";
   if (name.is("length")) return "_scalar";
   if (name.is_any({"substr", "substring"})) return index == 0 ? "_without_nul" : "_number";
@@ -71,35 +64,26 @@ std::vector<std::string_view> format_checks(std::string_view format) {
   return checks;
 }
 
-/// Whether `value` and `atom` can only be columns of json_each() or json_tree(), which have a `type` beside them.
-bool reads_elements_directly(std::span<const Token> tokens) {
-  const auto defines_columns = [](const Token& a, const Token& b) {
-    return a.is_any({"with", "union", "intersect", "except", "using"}) || (a.is_any({"from", "join"}) && b.is("(")) ||
-           (a.is("as") && b.is_any({"value", "atom", "type"}));
-  };
-  return std::ranges::adjacent_find(tokens, defines_columns) == tokens.end();
-}
-
-class Rewriter {
+class Rewriter final : QueryRewriter {
  public:
-  explicit Rewriter(std::span<const Token> tokens) : tokens_(tokens), types_elements_(reads_elements_directly(tokens)) {
-    for (const auto& token : tokens) sql_.emplace_back(token.text);
-  }
+  explicit Rewriter(std::span<const Token> tokens) : QueryRewriter(tokens) {}
 
   Parsed<Rewritten> run(Use use) {
-    const auto whole = use == Use::value ? value() : require(expression(), Type::boolean);
-    if (peek().kind != Token::Kind::end) sequence();  // a SELECT without parentheses
-    else if (use == Use::condition && whole.type == Type::text) return SyntaxError{0, "this is text, not a condition"};
+    const auto whole = starts_query() ? query_without_parentheses() : use == Use::value ? value() : expression();
+    if (use == Use::condition && whole.type == Type::text) return SyntaxError{0, "this is text, not a condition"};
+    if (use == Use::condition) require(whole, Type::boolean);
     if (error_) return *error_;
     for (const auto& text : sql_) result_.sql.append(text).append(" ");
     return std::move(result_);
   }
 
  private:
-  const Token& peek() const { return tokens_[at_]; }
-  const Token& take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
-  bool accept(std::string_view name) { return peek().is(name) && take().is(name); }
-  Operand since(std::size_t first, Type type) const { return {.first = first, .last = std::max(at_, first + 1) - 1, .type = type}; }
+  Operand query_without_parentheses() {
+    query();
+    const auto whole = since(0, Type::unknown);
+    enclose(whole, "_unpack((", "))");
+    return whole;
+  }
 
   /// The internal functions also get the operand's text, for their errors.
   void wrap(const Operand& operand, std::string_view function) {
@@ -143,11 +127,13 @@ class Rewriter {
   }
 
   /// A comparison whose result is kept yields true or false, instead of 1 or 0.
-  Operand value() {
+  Operand value() override {
     const auto operand = expression();
     if (operand.type == Type::boolean) wrap(operand, "bool");
     return operand;
   }
+
+  Operand condition() override { return require(expression(), Type::boolean); }
 
   Operand expression(Precedence above = Precedence::none) {
     if (!starts_operand(peek())) return since(at_, Type::opaque);
@@ -161,6 +147,10 @@ class Rewriter {
   std::vector<Operand> sequence() {
     std::vector<Operand> operands;
     while (peek().kind != Token::Kind::end && !accept(")")) {
+      if (peek().is("order")) {
+        window();
+        break;
+      }
       if (starts_operand(peek())) operands.push_back(value());
       else take();
     }
@@ -176,7 +166,7 @@ class Rewriter {
       return Type::unknown;
     }
     if (token.kind == Token::Kind::number) return Type::number;
-    if (token.kind == Token::Kind::string) return Type::text;
+    if (token.kind == Token::Kind::string && !peek().is(".")) return Type::text;
     if (token.kind == Token::Kind::blob || token.is("null")) return Type::opaque;
     if (token.is_any({"true", "false"})) return Type::boolean;
     if (token.is_any({"-", "+", "~", "not"})) {
@@ -184,19 +174,14 @@ class Rewriter {
       require(expression(token.is("not") ? Precedence::logical_and : Precedence::collation), type);
       return type;
     }
-    if (token.is("(")) {
-      const bool is_query = peek().is_any({"select", "with", "values"});
-      const auto items = sequence();
-      return is_query ? Type::unknown : items.size() == 1 ? items.front().type : Type::opaque;
+    if (token.is("(")) return parenthesized();
+    if (token.is("exists") && accept("(")) {
+      query();
+      return Type::boolean;
     }
     if (token.is("case")) return branches();
     if (accept("(")) return token.is("cast") ? cast() : call(first);
-    while (accept(".")) take();
-    if (types_elements_ && tokens_[at_ - 1].is_any({"value", "atom"})) {
-      sql_[at_ - 1] += ", " + (at_ - first > 1 ? std::string(token.text) + "." : "") + "type";
-      wrap(since(first, Type::unknown), "_element");
-    }
-    return Type::unknown;
+    return column(first);
   }
 
   Type branches() {
@@ -204,11 +189,12 @@ class Rewriter {
     std::vector<Operand> compared{expression()};
     while (accept("when")) {
       if (has_base) compared.push_back(expression());
-      else require(expression(), Type::boolean);
+      else condition();
       if (accept("then")) value();
     }
     if (accept("else")) value();
     accept("end");
+    prepare_comparison(compared);
     unify(compared);
     return Type::unknown;
   }
@@ -217,7 +203,7 @@ class Rewriter {
     const auto operand = expression();
     accept("as");
     const auto& name = peek();
-    sequence();
+    for (int open = 1; open > 0 && peek().kind != Token::Kind::end; take()) open += peek().is("(") - peek().is(")");
     if (name.is("blob")) return Type::opaque;
     if (name.is_any({"text", "varchar", "char"})) {
       stringify(operand);
@@ -251,8 +237,9 @@ class Rewriter {
     }
     if (is_date_function(name)) wrap(since(first, Type::unknown), "_date_result");
     while (accept("filter") || accept("over"))
-      if (take().is("(")) sequence();
-    return name.is("exists") ? Type::boolean : Type::unknown;
+      if (take().is("(")) window();
+    aggregate(since(first, Type::unknown), arguments);
+    return Type::unknown;
   }
 
   /// max(a, b, c) becomes _max(_max(a, b), c).
@@ -289,8 +276,11 @@ class Rewriter {
     }
     const auto at = at_;
     const auto& symbol = take();
+    if (precedence == Precedence::collation) {
+      collation();
+      return Type::opaque;
+    }
     const auto right = expression(precedence);
-    if (precedence == Precedence::collation) return Type::opaque;
     if (symbol.is("->>")) {
       sql_[at] = "->";
       wrap(since(left.first, Type::unknown), "_extracted_text");
@@ -316,7 +306,7 @@ class Rewriter {
     const auto at = at_;
     const auto& symbol = take();
     if (symbol.is_any({"isnull", "notnull", "null"})) return;
-    if (symbol.is("in") && accept("(")) return membership(left);
+    if (symbol.is("in")) return membership(left);
     if (symbol.is("is"))
       for (const auto* word : {"not", "distinct", "from"}) accept(word);
     std::vector operands{left, expression(precedence)};
@@ -330,7 +320,8 @@ class Rewriter {
       return;
     }
     if (symbol.is("between") && accept("and")) operands.push_back(expression(precedence));
-    if (symbol.is("in") || unify(operands) || std::ranges::count(operands, Type::opaque, &Operand::type) > 0) return;
+    prepare_comparison(operands);
+    if (unify(operands) || std::ranges::count(operands, Type::opaque, &Operand::type) > 0) return;
     // The types are known only at run time, so one function sees all operands.
     const bool is_negated = tokens_[at - 1].is("not") || (symbol.is("is") && (operands[1].first - at == 2 || operands[1].first - at == 3));
     for (std::size_t i = 1; i < operands.size(); ++i) {
@@ -343,18 +334,25 @@ class Rewriter {
   }
 
   void membership(const Operand& left) {
-    const bool is_query = peek().is_any({"select", "with", "values"});
+    const bool names_table = !accept("(");
+    if (names_table || starts_query()) {
+      if (names_table) take();
+      else query();
+      pack(left);
+      return;
+    }
     auto items = sequence();
+    if (items.size() == 1 && is_subquery(items.front())) {  // SQLite takes IN ((SELECT …)) for IN (SELECT …)
+      pack(left);
+      pack(items.front());
+      return;
+    }
     const auto has = [&items](Type type) { return std::ranges::count(items, type, &Operand::type) > 0; };
-    if (is_query || (has(Type::text) && (has(Type::number) || has(Type::boolean)))) return;  // a mixed list expects both
+    if (has(Type::text) && (has(Type::number) || has(Type::boolean))) return;  // a mixed list expects both
     items.push_back(left);
     unify(items);
   }
 
-  const std::span<const Token> tokens_;
-  const bool types_elements_;
-  std::vector<std::string> sql_;  ///< what each token becomes
-  std::size_t at_ = 0;
   Rewritten result_;
   std::optional<SyntaxError> error_;
 };

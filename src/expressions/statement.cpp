@@ -12,6 +12,8 @@
 #include "expressions/escaped_names.hpp"
 #include "expressions/functions.hpp"
 #include "expressions/json_parser.hpp"
+#include "expressions/packed_tables.hpp"
+#include "expressions/packed_value.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::expressions {
@@ -63,8 +65,13 @@ class SqliteStatement final : public Statement {
     const bool is_truth = program_.yields == Program::Yields::truth;
     const std::string prefix = is_truth ? "SELECT CASE WHEN (" : program_.yields == Program::Yields::text ? "SELECT json_quote((" : "SELECT _result((";
     auto sql = prefix + program_.sql + (is_truth ? "\n) THEN 1 ELSE 0 END" : "\n))");
-    for (std::size_t i = 0; program_.columns.any() && i < kColumns.size(); ++i)
-      sql.append(i == 0 ? " FROM (SELECT ?" : ", ?").append(std::to_string(i + 1)).append(" AS ").append(kColumns[i]).append(i + 1 == kColumns.size() ? ")" : "");
+    if (program_.columns.any()) {
+      for (std::size_t i = 0; i < kColumns.size(); ++i) {
+        sql.append(i == 0 ? " FROM (SELECT ?" : ", ?").append(std::to_string(i + 1));
+        sql.append(program_.is_strict ? " COLLATE _packed AS " : " AS ").append(kColumns[i]);
+      }
+      sql += ")";
+    }
     const char* tail = nullptr;
     if (sqlite3_prepare_v2(db_, sql.c_str(), -1, &statement_, &tail) != SQLITE_OK) {
       const auto offset = std::clamp<std::int64_t>(sqlite3_error_offset(db_) - std::ssize(prefix), 0, std::ssize(program_.sql));
@@ -115,6 +122,7 @@ class SqliteStatement final : public Statement {
     drivers::sqlite::configure_library();
     if (sqlite3_open_v2(":memory:", &db_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_MEMORY | SQLITE_OPEN_NOMUTEX, nullptr) != SQLITE_OK) throw std::bad_alloc();
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kMaxValueBytes);
+    if (program_.is_strict) define_packed_tables(db_);
     sqlite3_exec(db_, "SELECT 1 FROM json_each('[]'), json_tree('[]')", nullptr, nullptr, nullptr);  // their first use declares them, which is denied below
     sqlite3_set_authorizer(db_, authorize, nullptr);
     sqlite3_progress_handler(
@@ -125,6 +133,9 @@ class SqliteStatement final : public Statement {
     define("_number_field", 1, &SqliteStatement::read_field, find_function("_number"));
     define("_text_field", 1, &SqliteStatement::read_field, find_function("_text"));
     define("_json", 2, &SqliteStatement::quote_json);
+    define("_json_text", 1, &SqliteStatement::json_text);
+    define("_pack", 1, &SqliteStatement::pack);
+    define("_unpack", 1, &SqliteStatement::unpack);
     define("_result", 1, &SqliteStatement::keep_result);
     const auto sql = runtime::in_lower_case(program_.sql);
     for (const auto* group : function_groups())
@@ -206,10 +217,14 @@ class SqliteStatement final : public Statement {
   Result<void> to_sql_json(sqlite3_context* context, const Value& value) {
     std::string json;
     FLEXI_TRY(append_json(json, value));
+    return_json(context, json);
+    return core::ok();
+  }
+
+  void return_json(sqlite3_context* context, std::string_view json) {
     const auto text = decode_names(json, program_.text, arena());
     sqlite3_result_text64(context, text.data(), text.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
     sqlite3_result_subtype(context, kJson);
-    return core::ok();
   }
 
   Result<void> read_field(sqlite3_context* context, Arguments arguments, const Function* check) {
@@ -222,10 +237,41 @@ class SqliteStatement final : public Statement {
     return to_sql(context, value, SQLITE_STATIC);
   }
 
+  static bool is_computed(sqlite3_value* value) { return sqlite3_value_type(value) == SQLITE_FLOAT && sqlite3_value_subtype(value) < kFirstNumber; }
+
+  Result<void> pack(sqlite3_context* context, Arguments arguments, const Function*) {
+    const bool is_blob = sqlite3_value_type(arguments[0]) == SQLITE_BLOB;
+    if (is_blob) sqlite3_result_value(context, arguments[0]);
+    FLEXI_TRY(const auto value, from_sql(arguments[0]));
+    if (is_blob || value.is_null()) return core::ok();
+    FLEXI_TRY(const auto packed, PackedValue::pack(value, is_computed(arguments[0])));
+    return to_sql(context, Value::string(packed));
+  }
+
+  Result<void> unpack(sqlite3_context* context, Arguments arguments, const Function*) {
+    const auto packed = sqlite3_value_type(arguments[0]) == SQLITE_TEXT ? PackedValue::unpack(bytes_of(arguments[0])) : std::nullopt;
+    if (!packed) {
+      sqlite3_result_value(context, arguments[0]);
+      return core::ok();
+    }
+    const Value value{.kind = packed->kind, .cell = packed->cell, .text = packed->text};
+    if (packed->is_computed) sqlite3_result_double(context, value.to_double());
+    else if (value.is_container()) return_json(context, value.text);
+    else return to_sql(context, value);
+    return core::ok();
+  }
+
+  /// The input of json_each(). SQLite would make 1 of true, and round a number to 15 digits.
+  Result<void> json_text(sqlite3_context* context, Arguments arguments, const Function* function) {
+    const int type = sqlite3_value_type(arguments[0]);
+    if (type == SQLITE_INTEGER || type == SQLITE_FLOAT) return quote_json(context, arguments, function);
+    sqlite3_result_value(context, arguments[0]);
+    return core::ok();
+  }
+
   /// Where 64-bit integers overflow or pass through floating point, SQLite drops their last digits.
   static Result<void> check_exact(sqlite3_value* value) {
-    const bool is_computed = sqlite3_value_type(value) == SQLITE_FLOAT && sqlite3_value_subtype(value) < kFirstNumber;
-    const double size = is_computed ? std::abs(sqlite3_value_double(value)) : 0;
+    const double size = is_computed(value) ? std::abs(sqlite3_value_double(value)) : 0;
     if (size < 0x1p53 || size > 0x1p64) return core::ok();
     return core::invalid_argument("the result is too large to be exact in floating point (to accept it rounded, write number(printf('%.15g', …)))");
   }

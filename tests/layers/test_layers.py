@@ -9,7 +9,7 @@ LEVEL = {"core": 0, "runtime": 1, "drivers": 2, "formats": 2.7, "expressions": 2
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 # Third-party headers that stand in one folder only, behind an implementation pointer.
 DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo", "connectors/mongodb"},
-           "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp", "connectors/sqlite/session.cpp"},
+           "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp", "expressions/packed_tables.cpp", "connectors/sqlite/session.cpp"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
            "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron", "drivers/changes/debezium/times.cpp"},
