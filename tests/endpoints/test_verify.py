@@ -168,3 +168,12 @@ def test_tells_lag_from_damage_under_pgbench(shop, other, tmp_path):
             load.kill()
     expected = [("different", (0,), ["bbalance"]), ("missing", (0, *[None] * 5), [])]
     assert [row for table in found.values() for row in differences(table)] == expected, json.dumps(found)
+
+
+def test_a_pattern_that_matches_no_table_is_warned_of(tmp_path):
+    for name in ("a.db", "b.db"):
+        with contextlib.closing(sqlite3.connect(tmp_path / name)) as database:
+            database.executescript("CREATE TABLE orders (id int); CREATE TABLE audit (id int)")
+    done = run(tmp_path, "verify", "a.db", "b.db", "--json", "--include=ord*,Aud*", "--exclude=audit,audits")
+    assert [line.split(" (")[0] for line in done.stderr.splitlines()] == ["warning: no table matches Aud*", "warning: no table matches audits"]
+    assert json.loads(done.stdout)["result"] == "equal"

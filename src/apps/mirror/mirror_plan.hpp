@@ -23,7 +23,9 @@ struct MirrorPlan {
 /// Connects to both sides for tables::check_pairing().
 core::Result<void> check_pairing(const MirrorAddresses& addresses);
 
-/// Patterns that match no table, and what the destination's probe objects to.
+/// A warning for each pattern that matches no table.
+core::Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& source, const tables::Selection& selection);
+/// Those, and what the destination's probe objects to.
 core::Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& addresses);
 
 }  // namespace flexi::apps
