@@ -2,6 +2,7 @@
 #include "expressions/template.hpp"
 
 #include "expressions/expression.hpp"
+#include "runtime/config/typed_values.hpp"
 
 namespace flexi::expressions {
 
@@ -25,6 +26,33 @@ std::optional<Placeholder> take_placeholder(std::string_view& text) {
     else if (quote == 0 && (text[at] == '\'' || text[at] == '"')) quote = text[at];
   }
   return std::nullopt;
+}
+
+/// Whether the call at the start of `tokens` reads the clock: its time is 'now', or is left out.
+bool reads_clock(std::span<const Token> tokens) {
+  if (!tokens[0].is_any({"date", "time", "datetime", "julianday", "unixepoch", "strftime"})) return false;
+  int depth = 0, commas = 0;
+  for (const auto& token : tokens.subspan(1)) {
+    if (token.kind == Token::Kind::string && runtime::in_lower_case(token.value) == "now") return true;
+    depth += token.is("(") - token.is(")");
+    commas += depth == 1 && token.is(",");
+    if (depth == 0) break;
+  }
+  return tokens[0].is("strftime") ? commas == 0 : tokens[2].is(")");
+}
+
+/// A message whose target changed between two attempts would be stored in both.
+Parsed<std::shared_ptr<const Expression>> compile_repeatable(std::string_view text) {
+  FLEXI_TRY(auto expression, Expression::compile(text, Use::value));
+  FLEXI_TRY(const auto tokens, tokenize(text));
+  for (std::span rest(tokens); rest.size() > 1; rest = rest.subspan(1)) {
+    const bool is_call = rest[1].is("(");
+    if (rest[0].is_any({"current_date", "current_time", "current_timestamp"}) || (is_call && reads_clock(rest)))
+      return SyntaxError{.offset = rest[0].offset, .message = "the current time could give a retried message a second target (use accepted_at())"};
+    if (is_call && rest[0].is_any({"random", "randomblob"}))
+      return SyntaxError{.offset = rest[0].offset, .message = "a random value could give a retried message a second target (set it in a step)"};
+  }
+  return expression;
 }
 
 struct CompiledTemplate final : Template {
@@ -57,7 +85,7 @@ core::Result<std::shared_ptr<const Template>> Template::compile(std::string_view
   auto compiled = std::make_shared<CompiledTemplate>();
   while (const auto placeholder = take_placeholder(text)) {
     const auto source = placeholder->expression;
-    auto expression = Expression::compile(source, Use::value);
+    auto expression = compile_repeatable(source);
     if (!expression)
       return core::invalid_argument("{{ " + std::string(source) + " }}, column " + std::to_string(column_at(source, expression.error().offset)) + ": " +
                                     expression.error().message);

@@ -127,14 +127,28 @@ class Lookup final : public EditStep {
       return key_.error("the key is " + describe(key) + ", which is not in " + path_ + " (to pass such messages on, add `optional`)");
     FLEXI_TRY(auto row, parse_json(found->second, document.arena(), table_.cell));
     if (column_ && !target_) row = column_->erase(row, document.arena());  // a customer's `id` must not replace the order's
+    FLEXI_TRY(target_ ? core::ok() : warn_of_replaced_field(document, row));
     return store(document, target_, row);
+  }
+
+  core::Result<void> warn_of_replaced_field(Document& document, const Value& row) {
+    if (has_warned_ || !environment_->warn || row.kind != Value::Kind::object) return core::ok();
+    FLEXI_TRY(const auto root, document.root());
+    for (const auto& added : row.members())
+      for (const auto& [name, literal, value] : root.members()) {
+        if (name != added.name || value.is_null() || (!value.is_container() && (value.text.empty() || value.text == added.value.text))) continue;
+        has_warned_ = true;
+        environment_->warn("the lookup in " + path_ + " replaces the message's field " + expressions::excerpt(name) + " (to keep both, write `as $.name`)");
+        return core::ok();
+      }
+    return core::ok();
   }
 
   const Environment* environment_ = nullptr;
   Argument key_;
   std::string path_;
   std::optional<Path> column_, target_;
-  bool is_optional_ = false;
+  bool is_optional_ = false, has_warned_ = false;
   LookupTable table_;
   Version version_;
   core::Result<void> loaded_ = core::ok();

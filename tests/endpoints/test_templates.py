@@ -13,6 +13,7 @@ from program import BINARY, clean_environment, run_cli
 from waiting import eventually
 
 LOOPS = [("kafka", "a.b", "a."), ("redis", "ab", "a"), ("nats", "a.>", "a.b."), ("mqtt", "$share/g/+/#", "")]
+UNREPEATABLE = ["date('NOW')", "date(coalesce($.v, 'now'))", "unixepoch()", "strftime('%Y')", "current_date", "abs(random())"]
 
 
 def records(values):
@@ -43,6 +44,8 @@ def test_misplaced_templates_are_refused(tmp_path):
         (None, "file:out/{{ $.v }}{{ $.n }}", "adjacent"),
         (None, "file:out/{{ $.v }}/../a", "starts with a dot"),
         (None, "file:out/{{ $.v }}?daily=yes", "end the path with an extension"),
+        *((None, f"file:out/{{{{ {value} }}}}", "second target") for value in UNREPEATABLE),
+        (None, "file:out/{{ strftime('%Y', accepted_at()) || coalesce(date($.v), 'now') }}", None),
         (None, "file:${HIDDEN}", "reference"),
         ("file:{{ $.v }}", "-", "only a destination"),
         ("file:in.jsonl", "file:{{ $.v }}.jsonl", "read again"),
@@ -148,3 +151,13 @@ def test_more_topics_than_stay_open(system, tmp_path):
     for value in (0, 3, 7, 8, 11):
         assert [message.body for message in system.read_target(system.name, value)] == wanted[value::12]
     assert run_copy(tmp_path, "in.jsonl", url).said.count("raise the option max_topics") == 1
+
+
+def test_a_fixed_destination_that_a_wildcard_reads_is_warned_of(tmp_path):
+    cases = [("mqtt", "a/#", "a/b", True), ("mqtt", "a/+", "a/b/c", False), ("nats", "a.*", "a.b", True), ("nats", "a.>", "b.a", False)]
+    flows = [action(f"a{n}", [f"{scheme}://127.0.0.1:1/{source}"], to=[f"{scheme}://127.0.0.1:1/{to}"]) for n, (scheme, source, to, _) in enumerate(cases)]
+    (tmp_path / "flexiconnect.toml").write_text("".join(flows))
+    done = run_cli("check-config", cwd=tmp_path)
+    assert done.returncode == 0, done.stderr
+    warned = "".join(line for line in done.stderr.splitlines() if "loop forever" in line)
+    assert [f"actions.a{n}.to" in warned for n in range(len(cases))] == [loops for *_, loops in cases]

@@ -231,3 +231,11 @@ def test_when_and_shape_read_the_action_and_a_gzip_body(serve, make_webhook):
     headers = shaped.requests[0]["headers"]
     assert (received(shaped), headers["content-type"], headers.get("content-encoding")) == (['["orders",7]'], "application/json", None)
     assert (relayed.requests[0]["body"], relayed.requests[0]["headers"]["content-encoding"]) == (body, "gzip")
+
+
+@pytest.mark.parametrize(("name", "rest", "count"), [('"Lamp"', "", 1), ('"Lamp"', " as $.customer", 0), ('"Ada"', "", 0), ("null", "", 0)])
+def test_a_lookup_that_replaces_a_value_warns_once(tmp_path, name, rest, count):
+    (tmp_path / "c.csv").write_text("id,name\n7,Ada\n")
+    done = run_steps(tmp_path, [f'{{"id":1,"c":7,"name":{name}}}'] * 2, "lookup $.c in 'c.csv' by id" + rest)
+    assert done.stdout.count("Ada") == 2
+    assert done.stderr.count("replaces the message's field") == count, done.stderr

@@ -179,6 +179,20 @@ void add_address_warnings(runtime::Problems& warnings, const std::string& path, 
   }
 }
 
+/// Not refused, because `when` or a step may end the loop.
+void add_loop_warnings(runtime::Problems& warnings, const std::string& path, const services::broker::CustomActionOptions& action) {
+  for (const auto& entry : action.to) {
+    const auto to = Endpoint::parse(entry.url);
+    const auto* connector = to ? connector_of(to.value()) : nullptr;
+    if (!connector || !connector->templates || file_path_of(entry.url) || runtime::has_template(entry.url)) continue;
+    const AddressTemplate fixed{.support = connector->templates, .sample = to.value(), .pattern = {.literals = {to.value().path}}};
+    for (const auto& source : action.from)
+      if (fixed.is_read_by(source.url) && Endpoint::parse(source.url).value().path != to.value().path)
+        warnings.push_back({path, "has " + to.value().name + ", which the source " + Endpoint::parse(source.url).value().name +
+                                      " reads too: unless they are filtered out, its messages loop forever"});
+  }
+}
+
 }  // namespace
 
 void join_hosts(std::vector<NamedAddress>& entries) {
@@ -213,6 +227,7 @@ runtime::Problems endpoint_warnings(const services::broker::CustomActions& actio
   for (auto& [name, action] : actions) {
     add_address_warnings(warnings, "actions." + name + ".from", action.from);
     add_address_warnings(warnings, "actions." + name + ".to", action.to);
+    add_loop_warnings(warnings, "actions." + name + ".to", action);
   }
   return warnings;
 }
