@@ -2,6 +2,7 @@
 """Tables and queries that are read once, or by a time cursor."""
 
 import contextlib
+import datetime
 import os
 import random
 import urllib.parse
@@ -148,3 +149,14 @@ def test_a_time_cursor_reads_late_commits_once(server, tmp_path, seed):
     rows = json_lines(out.read_bytes())
     assert len({row["version"] for row in rows}) == len(rows)
     assert {row["u"]: row["version"] for row in rows} == dict(server.run(f"SELECT u::text, version FROM {table}"))
+
+
+def test_a_time_cursor_reads_the_hour_that_the_clocks_repeat(server, tmp_path):
+    now = datetime.datetime.now(datetime.UTC).replace(tzinfo=None) + datetime.timedelta(hours=1)
+    start, end = now - datetime.timedelta(days=100), now + datetime.timedelta(minutes=30)
+    zone = "STD0DST," + ",".join(f"{time.timetuple().tm_yday - 1}/{time:%H:%M}" for time in (start, end))
+    server.run("CREATE TABLE autumn (n int PRIMARY KEY, at timestamp)")
+    source = server.source("autumn").split("?")[0] + "?cursor=at&options=" + urllib.parse.quote(f"-c TimeZone={zone}", safe="")
+    for number, time in enumerate([now - datetime.timedelta(minutes=1), now, end - datetime.timedelta(minutes=55)]):
+        server.run(f"INSERT INTO autumn VALUES ({number}, '{time}')")
+        assert [row["n"] for row in json_lines(run_copy(tmp_path, source, "-", "--drain").stdout)] == [number]

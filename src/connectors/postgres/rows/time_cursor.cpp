@@ -100,7 +100,11 @@ class TimeCursorReader {
   /// @return an SQL literal
   Result<std::string> find_horizon() {
     auto sql = "to_timestamp(" + std::to_string(transactions_.oldest_ms) + " / 1000.0)";
-    if (scanner_.schema().find(cursor_.column)->type == tables::Type::timestamp) sql = "(" + sql + " AT TIME ZONE " + quoted_literal(zone_) + ")";
+    if (scanner_.schema().find(cursor_.column)->type == tables::Type::timestamp) {
+      // Before the clocks go back, the position must stay below the hour that they repeat.
+      const auto in_zone = " AT TIME ZONE " + quoted_literal(zone_);
+      sql = "least(" + sql + in_zone + ", (" + sql + " + interval '1 hour')" + in_zone + " - interval '1 hour')";
+    }
     // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a current clock.
     if (scanner_.table().stores_rows() && position_.ahead.size() <= kMaxIdleRowsAhead)
       sql = "least(" + sql + ", (SELECT max(" + column_ + ") FROM " + scanner_.from() + " AS t))";
