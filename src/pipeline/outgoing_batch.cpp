@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/source_hop.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "pipeline/shape.hpp"
 
 namespace flexi::pipeline {
@@ -76,6 +77,8 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
       target = texts_.emplace_back(std::move(rendered));
     }
   }
+  if (auto* warnings = entry.is_copy ? dynamic_cast<drivers::DestinationWarnings*>(destination_->ordered.get()) : nullptr)
+    warnings->note_replay(destination_->identity.display);
   // A caller's key is unique only within its action, and two actions may share a destination.
   const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
   const bool scoped = entry.id_from_caller && scope.size() + 1 + id.size() <= core::MessageId::kMaxBytes;

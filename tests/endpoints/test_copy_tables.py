@@ -284,3 +284,35 @@ def test_the_advice_after_correcting_an_option_of_the_destination_works(server, 
     assert "only the destination or its options, use --retry-failed" in run_copy(tmp_path, *corrected, status=1).said
     run_copy(tmp_path, *corrected, "--retry-failed")
     assert server.run("SELECT id, total::int FROM totals ORDER BY id") == [(1, 5), (2, None)]
+
+
+@pytest.mark.parametrize("count", [1, 300], ids=["insert", "copy"])
+def test_a_value_that_its_column_changes_is_warned_of_once(server, tmp_path, count):
+    server.run(f"CREATE TABLE narrow{count} (price numeric(6,2), day date, at timestamp, precise timestamptz, utc timestamp, exact numeric(6,2))")
+    fitting = "1.50,2026-04-03,2026-04-03 10:00,2026-04-03T10:00:00.123456+02:00,2026-04-03T10:00:00Z,1.500\n"
+    changed = "1.005,2026-04-03 10:00,2026-04-03T10:00+02:00,2026-04-03T10:00:00.1234567Z,2026-04-03 10:00+00:00,2\n"
+    for name, option, expected in (("a.csv", "", ["at", "day", "precise", "price"]), ("b.csv", "?round=yes", [])):
+        (tmp_path / name).write_text("price,day,at,precise,utc,exact\n" + fitting * count + changed * 2)
+        said = run_copy(tmp_path, name, server.destination(f"narrow{count}") + option).said
+        assert sorted(re.findall(r'column "(\w+)".*round=yes', said)) == expected, said
+    assert server.run(f"SELECT count(*) FROM narrow{count} WHERE price = 1.01 AND at = '2026-04-03 10:00'") == [(4,)]
+
+
+@pytest.mark.parametrize("key", ["serial", "int GENERATED ALWAYS AS IDENTITY"])
+def test_a_sequence_that_is_left_behind_is_warned_of(server, tmp_path, key):
+    server.run(f'DROP TABLE IF EXISTS "Numbered"; CREATE TABLE "Numbered" (id {key} PRIMARY KEY, n int)')
+    url = server.destination("Numbered") + "?upsert=id"
+    (statement,) = re.findall("run: (.*)", run_copy(tmp_path, "-", url, stdin=b'{"id":7,"n":1}\n').said)
+    server.run(statement)
+    assert "sequence" not in run_copy(tmp_path, "-", url, stdin=b'{"id":7,"n":2}\n').said
+    assert server.run('INSERT INTO "Numbered" DEFAULT VALUES RETURNING id') == [(8,)]
+
+
+@pytest.mark.parametrize("option", ["", "?upsert=id"])
+def test_a_replayed_upsert_is_warned_of(server, tmp_path, option):
+    server.run("DROP TABLE IF EXISTS replayed; CREATE TABLE replayed (id int PRIMARY KEY, n smallint)")
+    (tmp_path / "a.csv").write_text("id,n\n1,70000\n2,2\n")
+    arguments = tmp_path, "a.csv", server.destination("replayed") + option
+    assert "overwrites later changes" not in run_copy(*arguments, status=1).said
+    server.run("ALTER TABLE replayed ALTER n TYPE int")
+    assert run_copy(*arguments, "--retry-failed").said.count("overwrites later changes") == bool(option)

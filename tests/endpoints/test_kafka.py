@@ -324,8 +324,10 @@ def test_old_timestamps_are_replaced(kafka, tmp_path, topic, config, option):
     kafka.create(f"{topic}-old", config={"retention.ms": "-1"})
     kafka.create(topic, config=config)
     kafka.produce(f"{topic}-old", [{"value": b"%d" % n, "timestamp": 1000} for n in range(20)])
-    with copying(tmp_path, kafka.source(f"{topic}-old"), kafka.destination(topic) + option):
+    with copying(tmp_path, kafka.source(f"{topic}-old"), kafka.destination(topic) + option) as copy:
         eventually(lambda: numbers_in(kafka, topic) == list(range(20)), "all records have arrived")
+        assert copy.stop() == 0
+        assert copy.said().count("gets the current time") == (not option)
     assert all(record.timestamp()[1] > 1000 for record in kafka.consume(topic))
 
 

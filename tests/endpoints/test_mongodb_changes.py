@@ -255,3 +255,11 @@ def test_a_wrong_address_or_login_is_explained(mongo, tmp_path):
     with copying(tmp_path, mongo.url("a").partition("?")[0], "-") as copy:
         eventually(lambda: "authSource=admin" in copy.said(), "it names the option")
         assert ":password@" not in copy.said()
+
+
+@pytest.mark.parametrize("option", ["apply=changes", "upsert=yes"])
+def test_a_replay_that_may_overwrite_is_warned_of(option, mongo, tmp_path):
+    (tmp_path / "in.jsonl").write_text('{"op":"c","key":{"id":1},"after":{"id":1}}\n[]\n')
+    arguments = tmp_path, "in.jsonl", mongo.url("replayed", option)
+    assert "overwrites later changes" not in run_copy(*arguments, status=1).said
+    assert "overwrites later changes" in run_copy(*arguments, "--retry-failed", status=1).said

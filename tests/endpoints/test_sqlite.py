@@ -395,3 +395,18 @@ def test_stored_formats_stay(tmp_path, a, b, options, checkpoint):
     sync(tmp_path, f"a.db?{options}", "b.db?table=t&create=yes", "--limit=1", "--shape=json_object('n', '007')")
     assert re.fullmatch(checkpoint, execute_sql(tmp_path, "SELECT checkpoint FROM journal_sources")[0][0].decode())
     assert b.rows() == [("007",)]
+
+
+def test_a_replayed_upsert_is_warned_of(b, tmp_path):
+    b.run("CREATE TABLE t (id int PRIMARY KEY)")
+    assert "overwrites later changes" not in load(tmp_path, "b.db?table=t&upsert=id", '{"id":1,"n":1}', '{"id":1}', status=1)
+    b.run("ALTER TABLE t ADD n int")
+    assert "overwrites later changes" in run_copy(tmp_path, "in.jsonl", "b.db?table=t&upsert=id", "--retry-failed").said
+
+
+@pytest.mark.parametrize(("second", "is_mixed"), [("2026-04-03T09:00:00", True), ("2026-04-03 11:00:00+02:00", True), ("2026-04-03 11:00:00.5Z", False)])
+def test_a_cursor_with_mixed_time_formats_is_warned_of(a, tmp_path, second, is_mixed):
+    a.run(f"CREATE TABLE t (at text); INSERT INTO t VALUES ('2026-04-03 10:00:00'), ('{second}')")
+    assert ("several formats or zones" in run_copy(tmp_path, "a.db?table=t&cursor=at", "-", "--drain").said) == is_mixed
+    rows = json_lines(run_copy(tmp_path, "a.db?query=SELECT at, julianday(at) AS day FROM t&cursor=day", "-", "--drain").stdout)
+    assert rows[0 if is_mixed else 1]["at"] == second

@@ -5,6 +5,7 @@
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/topic_writer.hpp"
 #include "core/destination_traits.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::kafka {
@@ -13,9 +14,15 @@ using core::Result;
 
 namespace {
 
-class KafkaDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::FirstRunProbe {
+class KafkaDestination final
+    : public core::Destination,
+      public core::RecordDiagnosis,
+      public core::IdleResources,
+      public drivers::FirstRunProbe,
+      public drivers::DestinationWarnings {
  public:
-  explicit KafkaDestination(TopicWriter::Options options) : writer_(std::move(options)) {}
+  explicit KafkaDestination(TopicWriter::Options options)
+      : writer_(std::move(options), [this](const std::string& warning) { warn_once(writer_.address().name + ": " + warning); }) {}
 
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }

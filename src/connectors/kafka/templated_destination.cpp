@@ -15,7 +15,7 @@
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/topic_writer.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -32,11 +32,12 @@ bool concerns_topic(const core::Error& error) {
          has_code(error, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
 }
 
-class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::WarningReporter {
+class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::DestinationWarnings {
  public:
-  explicit TemplatedDestination(TopicWriter::Options options) : sample_(options.address), max_topics_(options.max_topics), writer_(std::move(options)) {}
+  explicit TemplatedDestination(TopicWriter::Options options)
+      : sample_(options.address), max_topics_(options.max_topics),
+        writer_(std::move(options), [this](const std::string& warning) { warn_once(sample_.name + ": " + warning); }) {}
 
-  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }
   bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override { return writer_.is_at_fault(record); }
@@ -134,8 +135,7 @@ class TemplatedDestination final : public core::Destination, public core::Record
   }
 
   void warn_of_limit() {
-    if (const auto warn = std::exchange(warn_, {}))
-      warn(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) + " topics, which is slow: raise the option max_topics");
+    warn_once(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) + " topics, which is slow: raise the option max_topics");
   }
 
   void limit_known_ids(const std::string& current) {
@@ -150,7 +150,6 @@ class TemplatedDestination final : public core::Destination, public core::Record
 
   const Address sample_;
   const std::size_t max_topics_;
-  Warn warn_;
   const core::Timestamp created_at_ = std::chrono::system_clock::now();
   TopicWriter writer_;
   std::map<std::string, std::shared_ptr<Topic>, std::less<>> topics_;

@@ -8,6 +8,7 @@
 //   own. In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -43,7 +44,8 @@ class TopicWriter {
     Clock::time_point refreshed_at{};
   };
 
-  explicit TopicWriter(Options options);
+  /// @param warn may get the same warning again
+  TopicWriter(Options options, std::function<void(const std::string&)> warn);
 
   const Address& address() const { return address_; }
   const RecordFormat& format() const { return encoder_.format(); }
@@ -74,6 +76,7 @@ class TopicWriter {
   core::Result<void> end_round();
   core::Result<void> handle_failure(const Producer::Report& cause);
 
+  const std::function<void(const std::string&)> warn_;
   Address address_;
   const bool keep_event_times_, may_use_transactions_;
   const std::size_t max_producer_topics_;  ///< librdkafka frees closed topics only with their producer

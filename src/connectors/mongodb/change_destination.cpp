@@ -8,6 +8,7 @@
 #include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/keyless_targets.hpp"
 #include "connectors/mongodb/upserter.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -16,14 +17,14 @@ using core::Result;
 
 namespace {
 
-class ChangeDestination final : public core::Destination, public drivers::WarningReporter {
+class ChangeDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   ChangeDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_), cursor_(address_, options_.create), long_commands_(address_) {
   }
 
   bool takes_control_events() const override { return options_.create; }
-  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
+  bool overwrites_by_key() const override { return true; }
 
   Result<void> resume(std::string_view checkpoint) override {
     runtime::JsonMembers saved;
@@ -50,8 +51,8 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
     auto result = store(delivery);
     if (long_commands_.is_running()) return core::ok();
     long_commands_.forget();
-    if (cursor_.is_denied() && !std::exchange(has_warned_, true))
-      warn_(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update on flexiconnect_cursors");
+    if (cursor_.is_denied())
+      warn_once(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update on flexiconnect_cursors");
     if (result) return result;
     mirrors_.reset();
     upserter_.reset();
@@ -72,7 +73,7 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
           .long_commands = long_commands_,
           .address = address_,
           .options = options_,
-          .warn = warn_,
+          .warn = warning_sink(),
           .action = std::string(delivery.action),
           .writer = std::string(delivery.writer)});
       FLEXI_TRY(mirrors_->load(cursor_.writer()));
@@ -196,8 +197,6 @@ class ChangeDestination final : public core::Destination, public drivers::Warnin
 
   const Address address_;
   const WriteOptions options_;
-  Warn warn_ = [](const std::string&) {};
-  bool has_warned_ = false;
   OperationBuilder builder_;
   MirrorCursor cursor_;
   LongCommands long_commands_;

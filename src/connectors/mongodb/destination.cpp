@@ -11,6 +11,7 @@
 #include "connectors/mongodb/upserter.hpp"
 #include "connectors/mongodb/write_options.hpp"
 #include "core/destination_traits.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -37,7 +38,7 @@ bool may_concern_document(std::int64_t code) {
   return code >= 10'000 && std::ranges::count(kServerCodes, code) == 0;
 }
 
-class CollectionDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
+class CollectionDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::DestinationWarnings {
  public:
   CollectionDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)), converter_(options_.fractions == "decimal") {}
@@ -66,6 +67,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
     core::Outgoing* outgoing;
     Document document;
   };
+
+  bool overwrites_by_key() const override { return options_.upsert; }
 
   Result<void> connect(std::string_view flow) {
     FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));

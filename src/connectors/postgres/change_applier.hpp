@@ -33,6 +33,7 @@ class ChangeApplier {
   const Obstacle& obstacle() const { return obstacle_; }
   /// The oids of the tables that it has written lately.
   std::vector<std::int64_t> tables() const;
+  std::set<std::string> take_warnings() { return converter_.take_warnings(); }
   void forget_definitions() { described_at_ = {}; }
 
  private:
@@ -56,6 +57,8 @@ class ChangeApplier {
   /// Runs no statement. @return false: it is not a further snapshot row of the last table
   bool add_snapshot_row(const core::Outgoing& outgoing, PendingChanges& changes);
   core::Error explain(const Mirror& mirror, const Target& target, std::string sqlstate, core::Error error);
+  /// Gives existing rows their new values of identity columns that are GENERATED ALWAYS, which can be inserted, but not updated.
+  core::Result<void> update_identities(const Mirror& mirror, const Target& target, Columns columns, const ColumnArrays& rows);
   core::Result<void> update_partly(const Mirror& mirror, bool is_insert);
   core::Result<pg::Rows> execute(const Mirror& mirror, const Target& target, const std::string& sql, const std::vector<pg::Value>& values);
 

@@ -58,10 +58,11 @@ Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mi
   target.key.clear(), row.columns.clear(), row.cells.clear(), reset.clear(), texts_.clear();
   document_column_ = document_option_.empty() ? mirror.document : document_option_;
   FLEXI_TRY(add_key(event, mirror));
-  if (event.kind == ChangeEvent::Kind::remove) return event.is_document ? core::ok() : check_limits(row, mirror);
+  if (event.kind == ChangeEvent::Kind::remove) return check_limits(event, mirror);
   FLEXI_TRY(add_fields(event, mirror));
   FLEXI_TRY(add_document(event, mirror));
-  if (!event.is_document) return check_limits(row, mirror);
+  FLEXI_TRY(check_limits(event, mirror));
+  if (!event.is_document) return core::ok();
   for (const auto& [name, column] : mirror.definition.columns)
     if (!column.is_generated && !column.is_identity && std::ranges::count(row.columns, &column) == 0) reset.push_back(&column);
   return core::ok();
@@ -74,18 +75,32 @@ Result<void> ChangeConverter::add_key(const ChangeEvent& event, const Mirror& mi
     if (!column) return unmatched_field(mirror, event, field.name);
     change_.target.key.push_back(column);
     const bool is_document_key = event.is_document && !mirror.document.empty() && column->is_string();
+    if (event.is_document && event.key.size() == 1 && !is_document_key && !is_json_column(*column)) note_id_type(field, mirror);
     FLEXI_TRY(is_document_key ? add_cell(*column, keep(tables::document_key(field))) : add_value(event, field, *column));
   }
   return core::ok();
 }
 
-Result<void> ChangeConverter::check_limits(const Row& row, const Mirror& mirror) const {
+void ChangeConverter::note_id_type(const JsonMember& id, const Mirror& mirror) {
+  const bool is_text = id.kind == JsonMember::Kind::string;
+  if (has_text_ids_.try_emplace(mirror.name, is_text).first->second == is_text) return;
+  warnings_.insert("the table " + mirror.address.table +
+                   " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use `flexiconnect mirror`");
+}
+
+/// A document has no type that its column could follow, so it does not wait.
+Result<void> ChangeConverter::check_limits(const ChangeEvent& event, const Mirror& mirror) {
+  const auto& row = change_.row;
   for (std::size_t i = 0; i < row.columns.size(); ++i) {
     const auto& column = *row.columns[i];
     const auto& cell = row.cells[i];
     const auto limit = mirror.limits.find(column.name);
     if (!cell || limit == mirror.limits.end() || (may_round_ && limit->second.kind != ValueLimit::Kind::label)) continue;
-    if (const auto value = limit->second.find_misfit(*cell, column)) return narrow_column(mirror, column, limit->second, *value);
+    const auto value = limit->second.find_misfit(*cell, column);
+    if (value && !event.is_document) return narrow_column(mirror, column, limit->second, *value);
+    if (value && limit->second.kind != ValueLimit::Kind::label)
+      warnings_.insert("the column " + pg::quoted_name(column.name) + " of " + mirror.address.table + " is " + column.declared_type +
+                       ", which rounds some values (use a wider type, or accept this with ?round=yes)");
   }
   return core::ok();
 }

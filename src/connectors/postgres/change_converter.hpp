@@ -2,6 +2,9 @@
 #pragma once
 
 #include <deque>
+#include <map>
+#include <set>
+#include <utility>
 
 #include "connectors/postgres/mirror.hpp"
 #include "connectors/postgres/row_converter.hpp"
@@ -27,6 +30,8 @@ class ChangeConverter {
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   /// Valid until the next call, and while the event is.
   const RowChange& change() const { return change_; }
+  /// About documents that their tables cannot hold exactly.
+  std::set<std::string> take_warnings() { return std::exchange(warnings_, {}); }
 
  private:
   using Cell = std::optional<std::string_view>;
@@ -34,7 +39,8 @@ class ChangeConverter {
   core::Result<void> add_key(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_fields(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
-  core::Result<void> check_limits(const Row& row, const Mirror& mirror) const;
+  core::Result<void> check_limits(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
+  void note_id_type(const runtime::JsonMember& id, const Mirror& mirror);
   core::Result<void> add_cell(const Column& column, Cell cell);
   core::Result<void> add_value(const drivers::changes::ChangeEvent& event, const runtime::JsonMember& field, const Column& column);
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
@@ -47,6 +53,8 @@ class ChangeConverter {
   drivers::changes::ForeignValues foreign_values_;
   std::deque<std::string> texts_;
   RowChange change_;
+  std::map<std::string, bool> has_text_ids_;  ///< by table, of its first document
+  std::set<std::string> warnings_;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -84,6 +84,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
       return opened;
     }
     FLEXI_TRY(store(delivery.records));
+    for (const auto& warning : applier_->take_warnings())
+      if (value_warnings_.insert(warning).second) warn(warning);
     const auto is_replay = [](auto& record) { return record.stored && record.by_id && !record.id_from_caller; };
     if (cursor_ && std::ranges::any_of(delivery.records, is_replay))
       warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a replay, run `flexiconnect verify`");
@@ -250,6 +252,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
   const TableAddress address_;
   const WriteOptions options_;
+  std::set<std::string> value_warnings_;  ///< each is given once
   TriggerPolicy triggers_;
   std::string applied_writer_;
   std::uint64_t applied_offset_ = 0;

@@ -18,6 +18,7 @@
 #include "connectors/postgres/shared_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -28,7 +29,7 @@ namespace {
 /// No transaction is started after this much of a delivery, and a transaction that takes longer does not grow.
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
 
-class TableDestination final : public core::Destination, public core::RecordDiagnosis {
+class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::DestinationWarnings {
  public:
   TableDestination(TableAddress address, WriteOptions options, TableBuilder::Roles roles)
       : address_(std::move(address)), options_(std::move(options)), roles_(roles) {}
@@ -70,6 +71,8 @@ class TableDestination final : public core::Destination, public core::RecordDiag
 
  private:
   using Clock = std::chrono::steady_clock;
+
+  bool overwrites_by_key() const override { return !options_.upsert.empty(); }
 
   Result<void> write(const core::Delivery& delivery) {
     auto result = open();
@@ -129,7 +132,8 @@ class TableDestination final : public core::Destination, public core::RecordDiag
   Result<void> prepare() {
     inserter_.reset();
     FLEXI_TRY(auto target, Target::of(table_, address_, options_));
-    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr).check_table();
+    if (auto prepared = warnings_.prepare(table_); !prepared) return about(address_, std::move(prepared).error());
+    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr, warnings_).check_table();
   }
 
   void close() {
@@ -187,6 +191,7 @@ class TableDestination final : public core::Destination, public core::RecordDiag
       if (inserted) {
         for (auto& outgoing : part.first(inserted.value())) outgoing.stored = true;
         skipped_records_ += inserter_->skipped();
+        for (const auto& warning : warnings_.take(table_, address_)) warning_sink()(warning);
         rest = rest.subspan(inserted.value());
         if (!slow) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
         continue;
@@ -223,6 +228,7 @@ class TableDestination final : public core::Destination, public core::RecordDiag
   WriterRegistration registration_;
   std::optional<Fence> fence_;
   bool is_claimed_ = false, suspects_record_ = false;
+  InsertWarnings warnings_{options_.round};
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};
@@ -238,7 +244,7 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   if (options.apply == "changes") return make_change_destination(to, options);
   if (!to.option("events").empty()) return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
   if (!options.document.empty()) return to.wrong("option document requires apply=changes");
-  if (options.triggers != "auto" || options.round) return to.wrong("the options triggers and round require apply=changes");
+  if (options.triggers != "auto") return to.wrong("option triggers requires apply=changes");
   if (!to.option("own").empty() || !to.option("truncate").empty()) return to.wrong("the options own and truncate require apply=changes");
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);

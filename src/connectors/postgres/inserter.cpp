@@ -42,6 +42,7 @@ Result<void> Inserter::check_table() {
 Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor, const DefinitionGuard* guard) {
   for (is_retry_ = false;; is_retry_ = true) {
     skipped_ = 0;
+    warnings_.discard();
     is_outdated_ = false;
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
@@ -117,6 +118,7 @@ Result<std::size_t> Inserter::copy_run(Records records) {
   has_copied_ = true;
   const auto next_chunk = [&]() -> std::string_view {
     for (buffer_.clear(); more && buffer_.size() < kChunkBytes; more = convert_next(records, ++count, first)) {
+      warnings_.note(converter_.row());
       for (const auto& cell : converter_.row().cells) {
         if (cell) append_copy_field(buffer_, *cell, '\t');
         else buffer_ += "\\N\t";
@@ -139,6 +141,7 @@ Result<std::size_t> Inserter::write_run(Records records) {
   std::size_t count = 0;
   for (bool more = has_new_key(); more; more = convert_next(records, ++count, first) && has_new_key()) {
     arrays.add(converter_.row());
+    warnings_.note(converter_.row());
     if (count + 1 != copy_from) continue;
     FLEXI_TRY(send_queued());
     FLEXI_TRY(converter_.convert(records.front()));

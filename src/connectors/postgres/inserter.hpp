@@ -8,6 +8,7 @@
 
 #include "connectors/postgres/cursor_row.hpp"
 #include "connectors/postgres/fence.hpp"
+#include "connectors/postgres/insert_warnings.hpp"
 #include "connectors/postgres/row_converter.hpp"
 
 namespace flexi::connectors::postgres {
@@ -25,8 +26,8 @@ class Inserter {
   static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
 
   /// @param fence null outside a cluster
-  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence)
-      : address_(address), table_(table), fence_(fence), target_(std::move(target)), converter_(table, target_, options) {}
+  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence, InsertWarnings& warnings)
+      : address_(address), table_(table), fence_(fence), warnings_(warnings), target_(std::move(target)), converter_(table, target_, options) {}
 
   const Target& target() const { return target_; }
   /// Verifies that the ids or the key are unique in the table, and that the role may insert.
@@ -72,6 +73,7 @@ class Inserter {
   const TableAddress& address_;
   Table& table_;
   const Fence* const fence_;
+  InsertWarnings& warnings_;
   const Target target_;
   RowConverter converter_;
   std::string sqlstate_, buffer_;

@@ -37,8 +37,10 @@ bool PendingChanges::add(const RowChange& change, Operation operation) {
     if (latest != kNoRow) rows_[latest] = kNoRow;
     latest = operation == Operation::remove ? kNoRow : rows_.size();
   }
-  if (operation != Operation::upsert) (deletes_ ? *deletes_ : deletes_.emplace(target_.key, target_)).add(change.row);
-  if (operation == Operation::remove) return true;
+  if (operation == Operation::remove) {
+    (deletes_ ? *deletes_ : deletes_.emplace(target_.key, target_)).add(change.row);
+    return true;
+  }
   rows_.push_back(cells_.size());
   for (const auto& cell : change.row.cells) {
     core::append_varint(cells_, cell ? cell->size() + 1 : 0);

@@ -11,8 +11,8 @@ namespace flexi::connectors::postgres {
 /// The changes of one table that are not sent yet. They become at most two statements: the deletes, then the writes.
 class PendingChanges {
  public:
-  /// `copy` inserts a row whose key, if it has one, is expected to be new. `replace` deletes and inserts it.
-  enum class Operation { copy, upsert, replace, remove };
+  /// `copy` inserts a row whose key, if it has one, is expected to be new.
+  enum class Operation { copy, upsert, remove };
 
   /// @param merges only the last change of each key is sent; otherwise all are, in their order
   explicit PendingChanges(bool merges) : merges_(merges) {}

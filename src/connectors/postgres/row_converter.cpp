@@ -59,7 +59,7 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("document", document, "With apply=changes, the JSON column that receives the whole row or document; other fields then need no column");
   v.field("triggers", triggers, "With apply=changes, which of the mirror's triggers, rules and foreign keys take effect; auto is none for a new mirror",
           {.one_of = "auto, none, replica, all"});
-  v.field("round", round, "With apply=changes, a column may round a value that has more digits; otherwise changes wait until it is widened");
+  v.field("round", round, "A column may round a value that has more digits; otherwise rows cause a warning, and changes wait until it is widened");
   v.field("create", create, "Create missing tables, add new columns and widen types");
   events.describe(v);
   clear.describe(v);

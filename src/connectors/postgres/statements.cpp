@@ -35,10 +35,16 @@ std::string has_given_key(const Target& target, Columns columns) {
   return "(" + stored + ") = (" + given + ")";
 }
 
-/// Likewise, by the message id.
-std::string has_given_id(const Target& target, Columns columns) {
-  const auto id = "given.c" + std::to_string(std::ranges::find(columns, target.id) - columns.begin() + 1);
-  return "t." + quoted_name(target.id->name) + " = " + converted(id, *target.id);
+std::string given_value(Columns columns, const Column& column) {
+  return converted("given.c" + std::to_string(std::ranges::find(columns, &column) - columns.begin() + 1), column);
+}
+
+/// Joins them by the message id.
+std::string has_given_id(const Target& target, Columns columns) { return "t." + quoted_name(target.id->name) + " = " + given_value(columns, *target.id); }
+
+std::string outdated_rows(const Target& target, Columns columns, const Column& changed) {
+  return given_rows(target, columns) + " WHERE " + has_given_key(target, columns) + " AND t." + quoted_name(changed.name) + " <> " +
+         given_value(columns, changed);
 }
 
 /// The statement is durable even if it is a transaction of its own. @param existing a FROM clause that finds the given row; empty: all are inserted
@@ -106,6 +112,22 @@ std::string update_statement(const std::string& scope, const Target& target, Col
   for (const auto* column : reset) updates += (updates.empty() ? "" : ", ") + quoted_name(column->name) + " = DEFAULT";
   const auto rows = given_rows(target, columns) + " WHERE " + has_given_key(target, columns);
   return updates.empty() ? "SELECT FROM " + scope + " AS t, " + rows : "UPDATE " + scope + " AS t SET " + updates + " FROM " + rows;
+}
+
+std::string outdated_query(const std::string& scope, const Target& target, Columns columns, const Column& changed) {
+  return "SELECT FROM " + scope + " AS t, " + outdated_rows(target, columns, changed);
+}
+
+std::string reinsert_statement(const TableAddress& address, const std::string& scope, const Table& table, const Target& target, Columns columns,
+                               const Column& changed) {
+  std::vector<const Column*> stored;
+  for (const auto& [name, column] : table.columns)
+    if (!column.is_generated || column.is_identity) stored.push_back(&column);
+  const auto values =
+      list_of(stored, [&](auto& column, auto&&) { return &column == &changed ? given_value(columns, changed) : "t." + quoted_name(column.name); });
+  // Counting deletes all rows before the first is inserted, so one may take another's value in a unique index.
+  return "WITH deleted AS (DELETE FROM " + scope + " AS t USING " + outdated_rows(target, columns, changed) + " RETURNING " + values + ") INSERT INTO " +
+         address.table + " (" + names_of(stored) + ") OVERRIDING SYSTEM VALUE SELECT * FROM deleted WHERE (SELECT count(*) FROM deleted) > 0";
 }
 
 std::string delete_statement(const std::string& scope, const Target& target) {

@@ -27,6 +27,11 @@ std::string insert_statement(const TableAddress& address, const Target& target, 
 std::string insert_missing_statement(const TableAddress& address, const std::string& scope, const Target& target, Columns columns);
 /// Updates the rows with the given keys, and inserts none.
 std::string update_statement(const std::string& scope, const Target& target, Columns columns, Columns reset = {});
+/// Finds the rows that have one of the keys, but another value of `changed`, which is one of `columns`.
+std::string outdated_query(const std::string& scope, const Target& target, Columns columns, const Column& changed);
+/// Deletes those rows, and inserts them with the given value of `changed`. Their other columns stay.
+std::string reinsert_statement(const TableAddress& address, const std::string& scope, const Table& table, const Target& target, Columns columns,
+                               const Column& changed);
 /// Deletes the rows with the given keys.
 std::string delete_statement(const std::string& scope, const Target& target);
 /// Updates one row that equals `before`, or deletes it if `after` is empty. The parameters are single cells: those of `before`, then those of `after`.

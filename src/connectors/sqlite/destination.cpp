@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "tables/writer_cursor.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -21,7 +22,7 @@ using core::Result;
 
 namespace {
 
-class DatabaseDestination final : public core::Destination {
+class DatabaseDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   DatabaseDestination(Address address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
@@ -55,6 +56,7 @@ class DatabaseDestination final : public core::Destination {
     core::Error error;
   };
 
+  bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
   bool file_exists() const { return ::access(address_.path.c_str(), F_OK) == 0; }
 
   Result<std::unique_ptr<Session>> connect() const {

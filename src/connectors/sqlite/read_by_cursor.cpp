@@ -34,6 +34,14 @@ std::string cursor_text(const Value& value) {
   return value.storage == Value::Class::real ? real_text(value.real) : std::string(value.bytes);
 }
 
+/// The separator and the offset of a time such as "2026-04-03 10:00:00+02:00", which decide how it sorts. Empty: it is no such time.
+std::string time_format_of(std::string_view text) {
+  constexpr std::size_t kDateBytes = 10;
+  if (text.size() < kDateBytes + 6 || text[4] != '-' || text[7] != '-' || text[kDateBytes + 3] != ':') return {};
+  const auto offset = text.substr(std::min(text.find_first_of("+-", kDateBytes + 1), text.size()));
+  return text[kDateBytes] + std::string(offset.find_first_of("123456789") == offset.npos ? "" : offset);
+}
+
 class CursorReader {
  public:
   CursorReader(const Address& address, const ReadOptions& options, core::Intake& intake)
@@ -140,8 +148,16 @@ class CursorReader {
     return has_started() && static_cast<long double>(value.integer) + value.real == static_cast<long double>(last.integer) + last.real;
   }
 
+  void check_time_format(std::string_view time) {
+    const auto format = time_format_of(time), last_format = time_format_of(position_.value);
+    if (format.empty() || last_format.empty() || format == last_format || std::exchange(has_mixed_formats_, true)) return;
+    intake_.report_notice("warning: the cursor " + column_ + " has times in several formats or zones, such as " + position_.value + " and " + std::string(time) +
+                          ". They are compared as text, so rows can be missed: use a ?query= that selects julianday(" + column_ + ") as its cursor");
+  }
+
   void advance(const Value& value, std::uint64_t hash) {
     if (!is_tie(value)) {
+      check_time_format(value.bytes);
       position_.storage = value.storage;
       position_.value = cursor_text(value);
       position_.ties = {};
@@ -191,6 +207,7 @@ class CursorReader {
   CursorPosition position_;
   std::optional<Relation> relation_;
   std::size_t cursor_index_ = 0;
+  bool has_mixed_formats_ = false;
 };
 
 }  // namespace
