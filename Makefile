@@ -106,8 +106,8 @@ bench-programs: # what bench measures, in the release build
 	@$(MAKE) --no-print-directory $(BUILD)/build.ninja
 	@ninja -C $(BUILD) flexiconnect benchmarks
 
-bench: bench-programs ## benchmark against nginx, SQLite, grpc++, librabbitmq, crypt(3), pgbench and libmongoc in one run
-	@/usr/bin/python3 bench/run.py $(BUILD)
+bench: bench-programs ## measure every part beside its peer, and rewrite the results in docs/reference/benchmarks.md
+	@/usr/bin/python3 bench/run.py $(BUILD) --page docs/reference/benchmarks.md $(ARGS)
 
 test-containers: deps-test $(BUILD)/build.ninja ## build the images without a registry, and test Compose and Swarm on a private Docker engine (docs/internals/test-suites.md)
 	@tools/deps containers

@@ -25,16 +25,15 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support
 import postgresql
 
 ROWS, TRANSACTION_ROWS = 500_000, 100
-LINES, QUEUED_LINES = 1_000_000, 20_000  # rsyslog syncs its queue for each message
+LINES = 1_000_000
 ENTRIES, REQUEST_ENTRIES, SENDERS = 300_000, 500, 2
 TEXT = "the quick brown fox jumps over the lazy dog"
 RSYSLOG = """
 global(workDirectory="{folder}")
 module(load="imptcp")
 input(type="imptcp" address="127.0.0.1" port="{port}" ruleset="in")
-ruleset(name="in" queue.type="disk" queue.filename="queue" queue.size="10000000" queue.syncqueuefiles="on" queue.checkpointinterval="1000"
-        queue.dequeuebatchsize="1000") {{
-  action(type="omfile" file="{folder}/out" sync="on")
+ruleset(name="in") {{
+  action(type="omfile" file="{folder}/out")
 }}
 *.* stop
 """
@@ -125,7 +124,7 @@ def measure_syslog(binary: pathlib.Path, folder: pathlib.Path, rsyslogd: str) ->
     (folder / "rsyslog.conf").write_text(RSYSLOG.format(folder=folder, port=port))
     with subprocess.Popen([rsyslogd, "-n", "-f", folder / "rsyslog.conf", "-i", folder / "pid"]) as peer:
         try:
-            return row_of(ours, syslog_rate(port, folder / "out", QUEUED_LINES), peak)
+            return row_of(ours, syslog_rate(port, folder / "out", LINES), peak)
         finally:
             peer.kill()
 
@@ -182,9 +181,9 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int
                 first, second, third = (pathlib.Path(tempfile.mkdtemp(dir=own)) for _ in range(3))
                 measured.append([*measure_changes(binary, first, server), measure_syslog(binary, second, rsyslogd), measure_otlp(binary, third, seconds)])
     titles = [
-        ("changes → file; `pg_recvlogical`", "0.8"),
+        ("PostgreSQL changes → file; `pg_recvlogical`", "0.8"),
         ("snapshot → file; `COPY` as JSON", "0.6"),
-        ("syslog over TCP → file; rsyslog with a synced disk queue", "1"),
+        ("syslog over TCP → file; rsyslog", "1"),
         ("OTLP → `log:`; log requests with `stored`", "2"),
     ]
     rows = [[title, *median(results), target] for (title, target), results in zip(titles, zip(*measured, strict=True), strict=True)]

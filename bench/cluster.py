@@ -192,7 +192,7 @@ def measure_table_size(bench: Bench) -> None:
 
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int) -> None:
-    print("### Flows with the journal in PostgreSQL\n")
+    print("### Cluster\n")
     if why := postgresql.why_not():
         print(f"{why}\n")
         return

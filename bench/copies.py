@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from typing import Any
 
 import copy_csv
@@ -28,7 +29,7 @@ MESSAGES = 1_000_000
 LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
 FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
 ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search"]
-HEAD = ["copy", "messages", "messages/s", "× peer", "× bare", "× file", "CPU µs each", "peer's", "peak MiB", "state MiB"]
+HEAD = ["copy", "messages", "per second", "ratio", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
 def peer_file(file: pathlib.Path) -> dict[str, Any]:
@@ -183,10 +184,23 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     return options
 
 
-def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
-    print("### Copies\n")
-    (folder / "copies").mkdir()
-    run_rows(folder / "copies", parse([str(build / "flexiconnect"), f"--rounds={rounds}"]))
+def part(title: str, *rows: str) -> Callable[[pathlib.Path, pathlib.Path, int, int], None]:
+    def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
+        print(f"### {title}\n")
+        run_rows(folder, parse([str(build / "flexiconnect"), *rows, f"--rounds={rounds}"]))
+
+    return measure
+
+
+PARTS = {
+    "files": part("Files and formats", *FILE_ROWS, "lines", "when", "steps", "csv", "avro", "parquet"),
+    "large": part("Ten times the size", "steps-large", "csv-large", "avro-large", "parquet-large"),
+    "stores": part("Tables, objects and indexes", "csv-table", "csv-mysql", "s3", "opensearch"),
+    "servers": part("Servers", *SERVERS),
+    "backlog": part("Backlogs", "backlog"),
+    "latency": part("Latency", "latency"),
+    "search": part("Search", "search"),
+}
 
 
 if __name__ == "__main__":

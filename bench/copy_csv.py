@@ -11,7 +11,7 @@ from collections.abc import Callable
 from copy_data import size_of, verify_file, write_input
 from copy_parquet import measure_parquet
 from copy_runs import Row, Run, Runner
-from copy_steps import measure_steps
+from copy_steps import measure_steps, measure_unchanged
 
 COLUMNS = "id bigint PRIMARY KEY, name text, city text, total numeric(10,2), day date"
 
@@ -83,7 +83,7 @@ def measure_table(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The bare client is psql's \\copy. Both are timed until they exit."""
     from postgres_system import Postgres
 
-    row, (table, lines), server = Row("CSV → postgres", count), write_table(runner.folder, count), Postgres(runner.folder)
+    row, (table, lines), server = Row("CSV → PostgreSQL", count, bare_name="`psql \\copy`"), write_table(runner.folder, count), Postgres(runner.folder)
     server.start()
     try:
         for _ in range(rounds):
@@ -106,7 +106,7 @@ def measure_mysql(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The bare client is LOAD DATA LOCAL. Neither uses TLS."""
     import mysql_server
 
-    row, (table, lines) = Row("CSV → mysql", count), write_table(runner.folder, count)
+    row, (table, lines) = Row("CSV → MariaDB" if mysql_server.IS_MARIADB else "CSV → MySQL", count, bare_name="`LOAD DATA`"), write_table(runner.folder, count)
     redo_log = "--innodb-log-file-size=512M" if mysql_server.IS_MARIADB else "--innodb-redo-log-capacity=512M"
     with mysql_server.Server("--local-infile=1", redo_log) as server:
         server.run(None, "CREATE DATABASE bench CHARSET utf8mb4")
@@ -127,6 +127,7 @@ def measure_mysql(runner: Runner, count: int, rounds: int) -> list[Row]:
 ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
     "avro": measure_avro,
     "avro-large": lambda runner, count, _: measure_avro(runner, 10 * count, 1),
+    "lines": lambda runner, count, rounds: measure_unchanged(runner, count // 2, rounds),
     "when": measure_filter,
     "steps": lambda runner, count, rounds: measure_steps(runner, count // 2, rounds),
     "steps-large": lambda runner, count, _: measure_steps(runner, 5 * count, 1),

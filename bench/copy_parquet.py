@@ -45,7 +45,7 @@ def measure_parquet(runner: Runner, count: int, rounds: int) -> list[Row]:
     import parquet_support
 
     library, pyarrow = parquet_support.install_duckdb(runner.binary), parquet_support.load_pyarrow()
-    row, given = Row("JSON Lines → Parquet", count), write_orders(runner.folder / "in.jsonl", count)
+    row, given = Row("JSON Lines → Parquet", count, bare_name="DuckDB"), write_orders(runner.folder / "in.jsonl", count)
     ours, theirs = runner.folder / "out.parquet", runner.folder / "bare.parquet"
     for _ in range(rounds):
         row.ours.append(runner.ours([f"file:{given}", f"file:{ours}"], None))

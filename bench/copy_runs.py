@@ -45,21 +45,28 @@ class Row:
 
     title: str
     count: int
+    peer_name: str = "mq-bridge"
+    bare_name: str = "a bare client"
     ours: list[Run] = dataclasses.field(default_factory=list)
     peer: list[Run] = dataclasses.field(default_factory=list)
     bare_seconds: list[float] = dataclasses.field(default_factory=list)
     file_seconds: list[float] = dataclasses.field(default_factory=list)
 
     def cells(self) -> list[Any]:
-        others = ([run.seconds for run in self.peer], self.bare_seconds, self.file_seconds)
+        others = {self.peer_name: [run.seconds for run in self.peer], self.bare_name: self.bare_seconds, "file → file": self.file_seconds}
+        ratios = [
+            f"{statistics.median(seconds / run.seconds for seconds, run in zip(other, self.ours, strict=True)):.2f} × {name}"
+            for name, other in others.items()
+            if other
+        ]
         columns = [
             [self.count / run.seconds for run in self.ours],
-            *([seconds / run.seconds for seconds, run in zip(other, self.ours, strict=False)] for other in others),
             *([run.cpu_seconds * 1e6 / self.count for run in runs] for runs in (self.ours, self.peer)),
             [run.peak_mib for run in self.ours],
             [run.state_mib for run in self.ours],
         ]
-        return [self.title, f"{self.count:,}", *(statistics.median(column) if column else "–" for column in columns)]
+        rate, *costs = (statistics.median(column) if column else "–" for column in columns)
+        return [self.title, f"{self.count:,}", rate, ", ".join(ratios) or "–", *costs]
 
 
 def environment(**more: str) -> dict[str, str]:

@@ -27,7 +27,7 @@ def measure(runner: Runner, count: int, rounds: int) -> list[Row]:
     folder = runner.folder / "s3"
     folder.mkdir()
     given, server = write_input(folder / "in.jsonl", count), SeaweedFs(folder)
-    writing, reading = Row("file → s3", count), Row("s3 → file", count)
+    writing, reading = Row("file → S3", count, bare_name="rclone"), Row("S3 → file", count, bare_name="rclone")
     server.start()
     try:
         time_rclone(server.endpoint, str(given), f":s3:{BUCKET}/warm-up")

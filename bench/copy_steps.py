@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps on nested JSON of 500 bytes, beside the DuckDB command line."""
+"""Nested JSON of 500 bytes, with and without steps, beside the DuckDB command line."""
 
 import os
 import pathlib
@@ -46,18 +46,29 @@ def run_duckdb(folder: pathlib.Path, query: str) -> Run:
     return watch(process, start, None, log, ends=True)
 
 
-def measure_steps(runner: Runner, count: int, rounds: int) -> list[Row]:
+def compare(runner: Runner, row: Row, rounds: int, steps: list[str], query: str) -> list[Row]:
     """Both programs are timed until they exit."""
-    row, (given, wanted), output = Row("nested JSON, `where` and `select`", count), write_orders(runner.folder, count), runner.folder / "out.jsonl"
+    (given, selected), output = write_orders(runner.folder, row.count), runner.folder / "out.jsonl"
+    wanted = selected if steps else given
     for _ in range(rounds):
-        row.ours.append(runner.ours([f"file:{given}", f"file:{output}", "--step", f"where {CONDITION}", "--step", f"select {FIELDS}"], None))
+        row.ours.append(runner.ours([f"file:{given}", f"file:{output}", *(f"--step={step}" for step in steps)], None))
         verify_file(output, wanted)
         for file in (output, *runner.folder.glob(".out.jsonl.*")):
             file.unlink()
         if runner.peer_folder:
-            row.peer.append(run_duckdb(runner.folder, f"COPY (SELECT {FIELDS} FROM '{given}' WHERE {CONDITION}) TO '{output}' (FORMAT json)".replace("$.", "")))
+            row.peer.append(run_duckdb(runner.folder, query.format(given=given, output=output)))
             verify_file(output, wanted)
             output.unlink()
     given.unlink()
-    wanted.unlink()
+    selected.unlink()
     return [row]
+
+
+def measure_steps(runner: Runner, count: int, rounds: int) -> list[Row]:
+    query = f"COPY (SELECT {FIELDS} FROM '{{given}}' WHERE {CONDITION}) TO '{{output}}' (FORMAT json)".replace("$.", "")
+    return compare(runner, Row("nested JSON, `where` and `select`", count, "DuckDB"), rounds, [f"where {CONDITION}", f"select {FIELDS}"], query)
+
+
+def measure_unchanged(runner: Runner, count: int, rounds: int) -> list[Row]:
+    query = "COPY (FROM read_ndjson_objects('{given}')) TO '{output}' (FORMAT csv, HEADER false, QUOTE '', ESCAPE '')"
+    return compare(runner, Row("file → file, 500 bytes each", count, "DuckDB"), rounds, [], query)

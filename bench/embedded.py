@@ -76,7 +76,7 @@ def report(m, idle, start):
     table(["", "measured", "aim"], [
         ["(a) / nginx", m["hit"][0] / m["nginx"][0], "≥ 0.9"],
         ["nginx's CPU time of a request / (a)'s", m["nginx"][3] / m["hit"][3], ""],
-        ["(b) / (a)", m["log64"][0] / m["hit"][0], "≥ 0.4"],
+        ["(b) / (a)", m["log64"][0] / m["hit"][0], "≥ 0.5"],
         ["(b) / bare SQLite, one insert a commit", m["log64"][0] / m["sqlite1"][0], "≥ 10"],
         ["(b) / (c)", m["log64"][0] / m["log1"][0], ""],
         ["(c) / bare SQLite, one insert a commit", m["log1"][0] / m["sqlite1"][0], ""],

@@ -132,7 +132,7 @@ def latencies(binary: pathlib.Path, folder: pathlib.Path, given: pathlib.Path) -
             "log `stored`": server.latency("POST", "/handle", log_body()),
         }
         server.reload(f'{idle}[actions.bulk]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n')
-        rows["log `stored` beside a busy pipeline"] = server.latency("POST", "/handle", log_body(), lambda: size_of(output) >= size_of(given))
+        rows["log `stored` beside a busy flow"] = server.latency("POST", "/handle", log_body(), lambda: size_of(output) >= size_of(given))
     verify_file(output, given)
     shutil.rmtree(folder)
     return rows

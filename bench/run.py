@@ -4,13 +4,13 @@
 
 Every figure is the median of rounds, because absolute figures drift with the machine.
 """
-import argparse, os, pathlib, shutil, sys, tempfile
+import argparse, os, pathlib, sys, tempfile
 
-import captures, cluster, copies, debezium_changes, embedded, go_rpc, keys, logins, logs_mongodb, mails, many_flows, mirrors, transports, users
+import captures, cluster, copies, debezium_changes, embedded, go_rpc, keys, logins, logs_mongodb, mails, many_flows, mirrors, page, transports, users
 
-PARTS = {"embedded": embedded.measure, "transports": transports.measure, "go_rpc": go_rpc.measure, "rabbitmq": transports.measure_rabbitmq, "logins": logins.measure,
-         "postgresql": users.measure, "mongodb": logs_mongodb.measure, "mails": mails.measure, "copies": copies.measure,
-         "cluster": cluster.measure, "captures": captures.measure, "debezium": debezium_changes.measure, "mirrors": mirrors.measure, "keys": keys.measure, "many_flows": many_flows.measure}
+PARTS = {**copies.PARTS, "captures": captures.measure, "debezium": debezium_changes.measure, "mirrors": mirrors.measure, "cluster": cluster.measure, "many_flows": many_flows.measure,
+         "embedded": embedded.measure, "transports": transports.measure, "go_rpc": go_rpc.measure, "rabbitmq": transports.measure_rabbitmq, "logins": logins.measure,
+         "keys": keys.measure, "postgresql": users.measure, "mongodb": logs_mongodb.measure, "mails": mails.measure}
 
 
 def main():
@@ -19,16 +19,20 @@ def main():
     parser.add_argument("parts", nargs="*", default=list(PARTS), help="which of: " + ", ".join(PARTS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="of each measurement")
+    parser.add_argument("--page", type=pathlib.Path, help="rewrite this page's results once every part has run today on this program; finished parts are not repeated")
     arguments = parser.parse_args()
     if unknown := set(arguments.parts) - set(PARTS):
         sys.exit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(PARTS)}")
-    print(f"{arguments.rounds} rounds of {arguments.seconds} s, {os.cpu_count()} cores shared by load and servers, medians\n")
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-bench-", dir=".")).resolve()
-    try:
+    print(f"{arguments.rounds} rounds of {arguments.seconds} s, {os.cpu_count()} cores shared by load and servers, medians\n", flush=True)
+    if arguments.page:
+        results = page.Results(arguments.build)
         for part in arguments.parts:
-            PARTS[part](folder, arguments.build.resolve(), arguments.rounds, arguments.seconds)
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
+            results.measure(part, arguments.rounds, arguments.seconds)
+        results.write(arguments.page, list(PARTS))
+        return
+    for part in arguments.parts:
+        with tempfile.TemporaryDirectory(prefix="flexi-bench-", dir=".", ignore_cleanup_errors=True) as folder:
+            PARTS[part](pathlib.Path(folder).resolve(), arguments.build.resolve(), arguments.rounds, arguments.seconds)
 
 
 if __name__ == "__main__":

@@ -90,7 +90,7 @@ endif()
 target_link_libraries(flexi_flags INTERFACE Boost::headers Threads::Threads)
 
 # What a program of ours allocates with. Coroutine frames are larger than what glibc's cache per thread keeps: jemalloc takes a tenth to
-# a quarter off the CPU time of a call (docs/reference/benchmarks.md). Sanitizers bring their own.
+# a quarter off the CPU time of a call. Sanitizers bring their own.
 add_library(flexi_allocator INTERFACE)
 if(NOT FLEXI_SANITIZE)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The benchmarks page holds one run, and its chart includes the races that are lost."""
+
+import importlib
+import pathlib
+import xml.etree.ElementTree as ET
+
+import pytest
+
+COPIES = "| copy | ratio |\n|---|---|\n| a & b | 0.25 × `psql`, 2.00 × mq-bridge, 0.50 × file → file |\n\n"
+CHANGES = "| flow; peer | × peer |\n|---|---|\n| syslog; rsyslog | 1.50 |\n\n"
+
+
+def test_only_a_complete_run_of_one_program_is_written(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(pathlib.Path(__file__).resolve().parents[2] / "bench")
+    page, file = importlib.import_module("page"), tmp_path / "page.md"
+    file.write_text(f"title\n{page.BEGIN}former\n{page.END}method\n")
+    (tmp_path / "flexiconnect").write_text("first")
+    (page.Results(tmp_path).folder / "copies").write_text(COPIES)
+    (tmp_path / "flexiconnect").write_text("second")
+    results = page.Results(tmp_path)
+    (results.folder / "changes").write_text(CHANGES)
+    with pytest.raises(SystemExit, match=r"no result: copies$"):
+        results.write(file, ["copies", "changes"])
+    assert "former" in file.read_text()
+
+    (results.folder / "copies").write_text(COPIES)
+    results.write(file, ["copies", "changes"])
+    assert "former" not in file.read_text()
+    assert file.read_text().endswith(f"{COPIES}{CHANGES}{page.END}method\n")
+    labels = [shape.text for shape in ET.parse(tmp_path / "page.svg").getroot() if shape.text]
+    assert labels[3:] == ["a & b (mq-bridge)", "2.00 ×", "syslog (rsyslog)", "1.50 ×", "a & b (psql)", "0.25 ×"]
