@@ -11,4 +11,4 @@ flexi_library(flexi_pipeline
 target_sources(flexi_pipeline PRIVATE range_plan.cpp range_sender.cpp)
 target_sources(flexi_pipeline PRIVATE address_book.cpp)
 flexi_test(destination_client_test SOURCES destination_client_test.cpp thread_scheduler_test.cpp LINKS flexi_pipeline)
-target_sources(flexi_pipeline PRIVATE server_slots.cpp)
+target_sources(flexi_pipeline PRIVATE server_slots.cpp cursor_committer.cpp destination_health.cpp)

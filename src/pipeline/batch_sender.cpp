@@ -28,8 +28,8 @@ Result<Timestamp> BatchSender::send() {
   const auto limit = std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
   FLEXI_TRY(cursor_.fill_window(limit, kMaxDeliveryBytes, Window::Storage::shared));
   if (cursor_.window().items().empty()) return release_when_idle();
-  if (cursor_.now() < cursor_.retry_at()) return cursor_.retry_at();
-  if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.is_failing())) return Scheduler::kWhenWoken;
+  if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
+  if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.retries().is_failing())) return Scheduler::kWhenWoken;
   release_at_ = cursor_.now() + kReleaseAfter;
 
   if (!resumed_) {
@@ -68,7 +68,7 @@ void BatchSender::save_checkpoint() {
   if (checkpoint == progress.checkpoint && address == progress.checkpoint_address) return;
   progress.checkpoint = std::move(checkpoint);
   progress.checkpoint_address = std::move(address);
-  cursor_.commit_soon();
+  cursor_.committer().commit_soon();
 }
 
 void BatchSender::deliver_batch(std::size_t count) {
@@ -83,7 +83,7 @@ void BatchSender::deliver_batch(std::size_t count) {
     if (!added) cursor_.fail(item, added.error(), Fault::record);
     else if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
     else if (added.value() == OutgoingBatch::Added::repeated_id) break;
-    else cursor_.count_attempt(item);
+    else cursor_.committer().count_attempt(item);
   }
   if (outgoing_.records().empty()) return;
 
@@ -99,7 +99,7 @@ void BatchSender::deliver_batch(std::size_t count) {
     if (record.stored) {
       cursor_.finish(*item, Outcome::delivered);
       if (record.is_control) cursor_.count_control_event();
-      if (record.by_id) cursor_.answer(item->offset, core::Reply{.message = "delivered"});
+      if (record.by_id) cursor_.committer().answer(item->offset, core::Reply{.message = "delivered"});
     } else if (record.rejection) {
       cursor_.fail(*item, std::move(*record.rejection), Fault::record);
     }
@@ -108,7 +108,7 @@ void BatchSender::deliver_batch(std::size_t count) {
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)
     batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords) : std::max(4 * finished, kMinDeliveryRecords);
-  if (finished > 0) cursor_.report_progress();
+  if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});
   cursor_.report_health(nullptr);
@@ -126,7 +126,7 @@ void BatchSender::handle_failure(core::Error error) {
   auto& item = cursor_.window().at(suspect_);
   const auto size = std::to_string(records.front().record.value_bytes().size()) + " bytes";
   if (diagnosis && is_at_fault(*diagnosis, suspect_)) {
-    cursor_.report_progress();
+    cursor_.retries().report_progress();
     cursor_.flow().waiters().set_outage({});
     return cursor_.fail(item, core::invalid_argument("this message of " + size + " fails although the destination works: " + error.message, error.detail),
                         Fault::record);

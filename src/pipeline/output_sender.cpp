@@ -40,7 +40,7 @@ class OutputSender::StepSink final : public core::Steps::Sink {
 
   bool finish(const core::Entry& input, std::span<const core::Steps::Output> outputs) override {
     auto& item = *items_[finished_++];
-    cursor_.count_attempt(item);
+    cursor_.committer().count_attempt(item);
     for (std::size_t i = 0; i < outputs.size(); ++i) forwarder_.add(input, i, outputs[i]);
     if (outputs.empty()) cursor_.filter(item, input);
     else cursor_.finish(item, Outcome::delivered);
@@ -71,7 +71,7 @@ core::Result<core::Timestamp> OutputSender::send() {
   FLEXI_TRY(cursor_.fill_window(limit, kMaxCachedBytesWithSteps / 4, Window::Storage::shared));
   if (cursor_.window().items().empty()) return Scheduler::kWhenWoken;
   const auto now = cursor_.now();
-  if (now < cursor_.retry_at()) return cursor_.retry_at();
+  if (now < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
   const auto quota = cursor_.destination()->into->quota();
   const auto room = steps ? cursor_.flow().output_room() : quota.full ? 0 : cursor_.environment().limits.max_messages - quota.messages;
   if (room <= 0) return now + kQuotaCheckInterval;
@@ -79,10 +79,10 @@ core::Result<core::Timestamp> OutputSender::send() {
   const auto count = std::min({limit, cursor_.window().items().size(), steps ? limit : static_cast<std::size_t>(room)});
   FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].offset));
   const auto items = std::span(cursor_.window().items()).first(count);
-  auto& forwarder = cursor_.start_forwarding();
+  auto& forwarder = cursor_.committer().start_forwarding(*cursor_.destination(), cursor_.action());
   if (!steps) pass_to_action(items, forwarder);
   const auto result = steps ? run_steps(items, forwarder, room) : core::ok();
-  if (items.front().outcome != Outcome::pending) cursor_.report_progress();
+  if (items.front().outcome != Outcome::pending) cursor_.retries().report_progress();
   if (result) cursor_.report_health(nullptr);
   else if (result.error().kind != core::ErrorKind::cancelled) cursor_.back_off(result.error());
   cursor_.disarm();
@@ -112,7 +112,7 @@ void OutputSender::pass_to_action(std::span<Item> items, Forwarder& forwarder) {
       const auto& outgoing = outgoing_.records().front();
       forwarder.add(entry, 0, {.record = outgoing.record, .is_csv_row = entry.is_csv_row, .schema = outgoing.schema});
       cursor_.finish(item, Outcome::delivered);
-      if (entry.is_payload) cursor_.answer(item.offset, core::Reply{.message = "delivered"});
+      if (entry.is_payload) cursor_.committer().answer(item.offset, core::Reply{.message = "delivered"});
     }
   }
 }

@@ -48,7 +48,7 @@ Result<Timestamp> RangeSender::begin(ObjectDestination& destination) {
   FLEXI_TRY(cursor_.fill_window(kCollectRecords, kCollectBytes, Window::Storage::shared));
   auto& items = cursor_.window().items();
   if (items.empty()) return Scheduler::kWhenWoken;
-  if (cursor_.now() < cursor_.retry_at()) return cursor_.retry_at();
+  if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
 
   const auto& progress = cursor_.window().progress();
   auto former = RangePlan::decode(progress.checkpoint_address == kPlanAddress ? progress.checkpoint : "");
@@ -65,7 +65,7 @@ Result<Timestamp> RangeSender::begin(ObjectDestination& destination) {
     const auto suspects = std::min(items.size(), cursor_.guard().max_records());
     FLEXI_TRY(cursor_.arm(suspects, cursor_.guard().is_searching() ? items[suspects - 1].offset : cursor_.flow().cursor_end(cursor_.id()) - 1));
   }
-  cursor_.count_attempt(items.front());
+  cursor_.committer().count_attempt(items.front());
   cursor_.flow().set_collecting(cursor_.id(), true);
   const bool is_urgent = items.front().failures || cursor_.guard().is_searching();
   range_ = std::make_unique<Range>(Range{.ahead = Window(cursor_.flow(), cursor_.id()),
@@ -172,7 +172,7 @@ Result<Timestamp> RangeSender::seal(ObjectDestination& destination) {
   auto& progress = cursor_.window().progress();
   progress.checkpoint = range.plan.encode();
   progress.checkpoint_address = kPlanAddress;
-  cursor_.commit_soon();  // the sender commits before it calls send() again
+  cursor_.committer().commit_soon();  // the sender commits before it calls send() again
   range.phase = Phase::publishing;
   return Scheduler::kAgain;
 }
@@ -181,7 +181,7 @@ Result<Timestamp> RangeSender::publish(ObjectDestination& destination) {
   const auto published = destination.publish();
   if (!published) return back_off(published.error());
   if (!published.value()) return Scheduler::kAgain;
-  cursor_.report_progress();
+  cursor_.retries().report_progress();
   cursor_.report_health(nullptr);
   cursor_.flow().waiters().set_outage({});
   range_->phase = Phase::finishing;
@@ -196,7 +196,7 @@ Result<Timestamp> RangeSender::finish() {
     if (item.offset >= plan.end()) break;
     if (plan.object_of(item.offset)) {
       cursor_.finish(item, Outcome::delivered);
-      if (range_->has_callers && item.entry().is_payload) cursor_.answer(item.offset, core::Reply{.message = "delivered"});
+      if (range_->has_callers && item.entry().is_payload) cursor_.committer().answer(item.offset, core::Reply{.message = "delivered"});
     } else if (const auto found = range_->rejections.find(item.offset); found != range_->rejections.end()) {
       cursor_.fail(item, core::invalid_argument(found->second.empty() ? "rejected like thousands before it: replay it to see why" : found->second),
                    Fault::record);

@@ -65,7 +65,7 @@ std::size_t RequestSender::request_allowance(Timestamp& next) {
   constexpr std::chrono::milliseconds kCatchUp{20};
   const auto& policy = cursor_.destination()->sending;
   const auto now = cursor_.now();
-  if (const auto allowed_at = std::max(cursor_.held_until(), next_request_at_); now < allowed_at) {
+  if (const auto allowed_at = std::max(cursor_.retries().held_until(), next_request_at_); now < allowed_at) {
     next = allowed_at;
     return 0;
   }
@@ -175,7 +175,7 @@ void RequestSender::send_request(core::Request request, std::vector<core::Offset
   for (const auto offset : offsets) {
     auto& item = cursor_.window().at(offset);
     item.in_flight = true;
-    cursor_.count_attempt(item);
+    cursor_.committer().count_attempt(item);
   }
   ++in_flight_;
   constexpr double kLongestIntervalSeconds = 1e6;
@@ -201,8 +201,8 @@ Fault RequestSender::judge_failure(const core::Error& error) {
   const bool is_failing = fault != Fault::record || error.status == 404 || error.status == 405 || rejections_ >= kFailingRejections;
   cursor_.report_health(is_failing ? &error : nullptr);
   if (error.status != 0 && error.retry_after && fault != Fault::record)
-    cursor_.hold_until(cursor_.now() + std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
-  if (is_gone) cursor_.pause("it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label");
+    cursor_.retries().hold_until(cursor_.now() + std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
+  if (is_gone) cursor_.committer().pause("it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label");
   return fault;
 }
 
@@ -250,8 +250,8 @@ void RequestSender::collect_answers() {
     rejections_ = 0;
     batch_limit_ = std::min(2 * batch_limit_, kMaxDeliveryRecords);
     for (const auto offset : offsets) cursor_.finish(cursor_.window().at(offset), result.value().filtered ? Outcome::filtered : Outcome::delivered);
-    for (const auto offset : std::span(offsets).subspan(1)) cursor_.answer(offset, core::Reply{.message = "delivered"});
-    cursor_.answer(offsets.front(), std::move(result));
+    for (const auto offset : std::span(offsets).subspan(1)) cursor_.committer().answer(offset, core::Reply{.message = "delivered"});
+    cursor_.committer().answer(offsets.front(), std::move(result));
   }
   in_flight_ -= std::ssize(responses);
   cursor_.disarm();

@@ -21,7 +21,7 @@ Sender::~Sender() {
   slot_.cancel();
   requests_.collect_answers();
   cursor_.disarm();
-  if (cursor_.commit_at() != Timestamp::max()) (void)cursor_.commit();  // a failure is like a crash
+  if (cursor_.committer().commit_at() != Timestamp::max()) (void)cursor_.committer().commit();  // a failure is like a crash
 }
 
 void Sender::set_destination(std::optional<DestinationSpec> destination) {
@@ -52,14 +52,14 @@ Timestamp Sender::step() {
   const auto next = cursor_.is_forfeited() ? Scheduler::kWhenWoken : work();
   slot_.release();
   if (next && cursor_.is_forfeited()) return Scheduler::kWhenWoken;
-  return next ? std::min(next.value(), cursor_.commit_at()) : cursor_.report_journal_failure(next.error());
+  return next ? std::min(next.value(), cursor_.committer().commit_at()) : cursor_.report_journal_failure(next.error());
 }
 
 Result<Timestamp> Sender::work() {
   constexpr std::chrono::milliseconds kLeaseCheckInterval{100};
   requests_.collect_answers();
-  if (cursor_.commit_at() <= cursor_.now()) {
-    FLEXI_TRY(cursor_.commit());
+  if (cursor_.committer().commit_at() <= cursor_.now()) {
+    FLEXI_TRY(cursor_.committer().commit());
   }
   adopt_destination();
   const auto& destination = cursor_.destination();

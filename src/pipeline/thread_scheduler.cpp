@@ -44,7 +44,6 @@ std::thread try_start_thread(std::function<void()> work) {
 class WorkerPool {
  public:
   struct Job {
-    const char* name;
     Scheduler::Step step;
     enum class State { idle, queued, running } state = State::idle;
     bool is_woken = false, is_stopped = false;
@@ -218,9 +217,7 @@ class WorkerPool {
 /// Shares ownership of the pool, because a request in flight may wake a stopped task after the scheduler has gone.
 class PooledTask final : public Scheduler::Task {
  public:
-  PooledTask(std::shared_ptr<WorkerPool> pool, const char* name, Scheduler::Step step) : pool_(std::move(pool)), job_{.name = name, .step = std::move(step)} {
-    pool_->start();
-  }
+  PooledTask(std::shared_ptr<WorkerPool> pool, Scheduler::Step step) : pool_(std::move(pool)), job_{.step = std::move(step)} { pool_->start(); }
   ~PooledTask() override { stop(); }
 
   void wake() override { pool_->wake(job_); }
@@ -234,7 +231,7 @@ class PooledTask final : public Scheduler::Task {
 class DedicatedTask final : public Scheduler::Task {
  public:
   DedicatedTask(const std::shared_ptr<WorkerPool>& pool, const char* name, Scheduler::Step step)
-      : pool_(*pool), name_(name), step_(std::move(step)), starter_(pool, name, [this] { return start(); }) {}
+      : pool_(*pool), name_(name), step_(std::move(step)), starter_(pool, [this] { return start(); }) {}
   ~DedicatedTask() override { stop(); }
 
   void wake() override {
@@ -296,7 +293,7 @@ class ThreadScheduler final : public Scheduler {
  public:
   ~ThreadScheduler() override { pool_->shut_down(); }
 
-  std::unique_ptr<Task> create_task(const char* name, Step step) override { return std::make_unique<PooledTask>(pool_, name, std::move(step)); }
+  std::unique_ptr<Task> create_task(const char*, Step step) override { return std::make_unique<PooledTask>(pool_, std::move(step)); }
   std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) override { return std::make_unique<DedicatedTask>(pool_, name, std::move(step)); }
   bool lacks_threads() const override { return pool_->was_refused_within(3 * kThreadRetryInterval); }
   /// In the journal's resolution, so that a time is the same before and after a restart.
