@@ -3,6 +3,7 @@
 
 #include "expressions/json_parser.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::expressions {
 
@@ -11,8 +12,7 @@ std::string_view decode_names(std::string_view json, std::string_view expression
   std::size_t copied = 0;
   for (auto escape = json.find('\\'); escape != json.npos;) {
     const auto open = json.rfind('"', escape);  // this is the string's first escape, so that quote has none
-    auto close = escape;
-    while (close < json.size() && json[close] != '"') close += json[close] == '\\' ? 2 : 1;
+    const auto close = runtime::closing_quote(json, escape);
     const auto next = json.find_first_not_of(" \t\r\n", close + 1);
     if (open == json.npos || open < copied || next == json.npos) break;
     escape = json.find('\\', next);

@@ -8,6 +8,7 @@
 
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/json_fault.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::expressions {
 
@@ -23,17 +24,10 @@ struct TreeBuilder {
   bool has_escapes;
   std::size_t depth = 0;
 
-  /// A token reaches to the next one, so it may end in whitespace.
-  static std::string_view without_spaces(std::string_view token) {
-    const auto is_space = [](char c) { return c <= ' ' && (c == ' ' || c == '\n' || c == '\r' || c == '\t'); };
-    while (!token.empty() && is_space(token.back())) token.remove_suffix(1);
-    return token;
-  }
-
   [[gnu::always_inline]] bool read_scalar(ondemand::value& source, std::string_view token, Value& value) {
     const char following = *(token.data() + token.size());
     if (token.empty() || following == ':') return false;
-    token = without_spaces(token);
+    token = runtime::without_trailing_space(token);
     if (token.front() != '"') {
       value.kind = token.front() == 'n' ? Value::Kind::null : token.front() > '9' ? Value::Kind::boolean : Value::Kind::number;
       value.text = token;

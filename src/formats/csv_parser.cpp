@@ -7,9 +7,9 @@
 #include <array>
 #include <cctype>
 
-#include "formats/line_format.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::formats {
 
@@ -44,7 +44,7 @@ Result<void> append_typed(std::string& out, std::string_view cell, CellType type
     runtime::append_json_string(out, *date);
   } else if (type == CellType::json) {
     if (!runtime::is_json(cell)) return core::invalid_argument("is not valid JSON");
-    append_without_whitespace(out, cell);
+    runtime::append_without_whitespace(out, cell);
   } else {
     FLEXI_TRY(const auto number, runtime::read_number(cell, options));
     if (type == CellType::integer && number.find_first_of(".eE") != number.npos) return core::invalid_argument("is not an integer");

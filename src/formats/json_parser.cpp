@@ -11,12 +11,13 @@
 #include "formats/line_format.hpp"
 #include "formats/record_parser.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::formats {
 
 namespace {
 
-bool is_json_space(unsigned c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
+using runtime::is_json_space;
 
 /// Within a string. It stops at the last byte at the latest.
 std::size_t skip_plain_characters(std::string_view text, std::size_t at) {
@@ -59,7 +60,7 @@ class JsonParser final : public RecordParser {
     if (json) parsed.value = *json;
     if (parsed.defect.empty() && has_line_break(parsed.value)) {
       one_line_.clear();
-      append_without_whitespace(one_line_, parsed.value);
+      runtime::append_without_whitespace(one_line_, parsed.value);
       parsed.value = one_line_;
     }
     return parsed;

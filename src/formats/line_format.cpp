@@ -3,6 +3,7 @@
 
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::formats {
@@ -34,15 +35,6 @@ std::optional<drivers::wire::Content> unwrap(std::string_view line) {
   return std::move(content).value();
 }
 
-void append_without_whitespace(std::string& out, std::string_view json) {
-  bool in_string = false, escaped = false;
-  for (const char c : json) {
-    if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t')) out += c;
-    in_string ^= c == '"' && !escaped;
-    escaped = c == '\\' && !escaped;
-  }
-}
-
 core::Result<void> LineEncoder::append(std::string& out, std::string_view value, bool starts_file) {
   if (is_table(format)) return table.append(out, value);
   const bool in_array = format == Format::json;
@@ -54,7 +46,7 @@ core::Result<void> LineEncoder::append(std::string& out, std::string_view value,
   } else if (survives_as_line(value, starts_file) && (!in_array || runtime::is_json(value))) {
     out += value;
   } else if (format != Format::lines && runtime::is_json(value) && value.find("$message") == value.npos) {
-    append_without_whitespace(out, value);
+    runtime::append_without_whitespace(out, value);
   } else {
     out += R"({"$message":{"text":)";
     runtime::append_json_string(out, value);

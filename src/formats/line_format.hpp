@@ -19,8 +19,6 @@ namespace flexi::formats {
 std::optional<drivers::wire::Content> unwrap(std::string_view line);
 
 inline bool has_line_break(std::string_view text) { return text.find('\n') != text.npos || text.find('\r') != text.npos; }
-/// Appends valid JSON without the whitespace between its tokens. Strings and numbers stay as they were written.
-void append_without_whitespace(std::string& out, std::string_view json);
 
 /// Turns values into lines, CSV rows or the elements of a JSON array.
 struct LineEncoder {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/extended_json.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <ctime>
@@ -9,14 +8,13 @@
 #include "runtime/text/base64.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::tables {
 
 using runtime::JsonMember;
 
 namespace {
-
-constexpr std::string_view kBetweenJsonElements = "[], \t\r\n";
 
 /// For dates outside 1970 to 9999, which Extended JSON writes as milliseconds.
 std::string timestamp_of_milliseconds(std::string_view digits) {
@@ -33,21 +31,6 @@ std::string timestamp_of_milliseconds(std::string_view digits) {
   return text;
 }
 
-/// @param json valid JSON, from the start of an array's element that is not an array
-std::size_t json_element_size(std::string_view json) {
-  std::size_t size = 0;
-  bool in_string = false;
-  for (int depth = 0; size < json.size(); ++size) {
-    const char c = json[size];
-    if (c == '\\') ++size;
-    else if (c == '"') in_string = !in_string;
-    else if (in_string) continue;
-    else if (c == '{' || c == '}') depth += c == '{' ? 1 : -1;
-    else if (depth == 0 && kBetweenJsonElements.find(c) != std::string_view::npos) break;
-  }
-  return std::min(size, json.size());
-}
-
 }  // namespace
 
 std::optional<std::string> ExtendedJson::convert(const JsonMember& field, std::string_view sql_type, bool is_structured) {
@@ -62,7 +45,7 @@ std::optional<std::string> ExtendedJson::convert(const JsonMember& field, std::s
 std::string ExtendedJson::unwrap_elements(std::string_view array, std::string_view type) {
   std::string out;
   while (!array.empty()) {
-    const auto token = array.substr(0, std::max<std::size_t>(json_element_size(array), 1));
+    const auto token = array.starts_with('[') ? array.substr(0, 1) : runtime::json_value_at(array, 0);
     if (const auto text = unwrap(token, type)) runtime::append_json_string(out, *text);
     else out += token;
     array.remove_prefix(token.size());

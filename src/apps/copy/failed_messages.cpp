@@ -5,8 +5,8 @@
 #include <cstring>
 #include <fstream>
 
-#include "formats/line_format.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::apps {
 
@@ -22,7 +22,7 @@ std::string plain_reason(const core::DeadLetter& letter) {
 
 std::string reject_line(const core::DeadLetter& letter) {
   std::string payload;
-  formats::append_without_whitespace(payload, letter.payload);
+  runtime::append_without_whitespace(payload, letter.payload);
   runtime::JsonWriter json;
   json.begin_object().field("id", letter.id.str()).field("destination", letter.action.substr(letter.action.find('@') + 1));
   return json.field("reason", plain_reason(letter)).key("payload").raw(payload).end_object().take() + "\n";

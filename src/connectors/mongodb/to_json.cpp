@@ -5,6 +5,7 @@
 
 #include "connectors/mongodb/extended_json.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -27,12 +28,7 @@ bool append_wrapper(std::string& out, const Element& value) {
   if (!json) return out += "null", false;
   const std::string_view text = json.get();
   const auto begin = text.find(':') + 1;
-  bool in_string = false, is_escaped = false;
-  for (const char c : text.substr(begin, text.rfind('}') - begin)) {
-    if (in_string || c != ' ') out += c;
-    in_string ^= c == '"' && !is_escaped;
-    is_escaped = c == '\\' && !is_escaped;
-  }
+  runtime::append_without_whitespace(out, text.substr(begin, text.rfind('}') - begin));
   return true;
 }
 

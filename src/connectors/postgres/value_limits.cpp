@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "runtime/text/json_members.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -85,7 +86,7 @@ std::vector<std::string> elements_of_cell(std::string_view text) {
       if (const auto word = text.substr(at, end - at); word != "null" && word != "NULL") elements.emplace_back(word);
       continue;
     }
-    for (end = at + 1; end < text.size() && text[end] != '"';) end += text[end] == '\\' ? 2U : 1U;
+    end = runtime::closing_quote(text, at + 1);
     auto& element = elements.emplace_back(text.substr(at + 1, end - at - 1));
     ++end;
     if (element.find('\\') == element.npos) continue;

@@ -7,6 +7,7 @@
 
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::drivers::changes {
 
@@ -32,11 +33,6 @@ struct PaddedParser {
 
 bool is_container(JsonMember::Kind kind) { return kind == JsonMember::Kind::object || kind == JsonMember::Kind::array; }
 
-std::string_view without_trailing_space(std::string_view text) {
-  while (text.ends_with(' ') || text.ends_with('\n') || text.ends_with('\r') || text.ends_with('\t')) text.remove_suffix(1);
-  return text;
-}
-
 /// Of an object or an array, it reads only the kind.
 bool read_token(ondemand::value& value, JsonMember& member) {
   using Type = ondemand::json_type;
@@ -49,13 +45,13 @@ bool read_token(ondemand::value& value, JsonMember& member) {
   }
   member.kind = type == Type::string ? Kind::string : type == Type::null ? Kind::null : Kind::scalar;
   if (type == Type::string) return !value.get_string().get(member.text);
-  member.text = without_trailing_space(value.raw_json_token());
+  member.text = runtime::without_trailing_space(value.raw_json_token());
   return type == Type::number ? runtime::is_json_number(member.text) : member.text == "null" || member.text == "true" || member.text == "false";
 }
 
 bool skip_container(ondemand::value& value, JsonMember& member) {
   if (simdjson::to_json_string(value).get(member.text)) return false;
-  member.text = without_trailing_space(member.text);
+  member.text = runtime::without_trailing_space(member.text);
   return true;
 }
 

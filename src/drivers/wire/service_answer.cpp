@@ -5,6 +5,7 @@
 
 #include "drivers/wire/json_codec.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::drivers::wire {
 
@@ -12,21 +13,9 @@ namespace {
 
 constexpr std::string_view kJsonSpace = " \t\r\n";
 
-// The next two scan valid JSON. A parser would rewrite numbers.
-
-std::size_t closing_quote(std::string_view json, std::size_t opening) {
-  auto at = opening + 1;
-  while (json[at] != '"') at += json[at] == '\\' ? 2 : 1;
-  return at;
-}
-
 /// The comma or brace that ends the member at `at`.
 std::size_t end_of_member(std::string_view json, std::size_t at) {
-  for (int depth = 0; depth > 0 || (json[at] != ',' && json[at] != '}'); ++at) {
-    if (json[at] == '"') at = closing_quote(json, at);
-    else if (json[at] == '{' || json[at] == '[') ++depth;
-    else if (json[at] == '}' || json[at] == ']') --depth;
-  }
+  while (json[at] != ',' && json[at] != '}') at += runtime::json_value_at(json, at).size();
   return at;
 }
 
@@ -53,7 +42,7 @@ std::string other_members(std::string_view json, std::initializer_list<std::stri
   if (!is_json_object(json)) return {};
   std::string others;
   for (auto at = json.find('"'); at != json.npos;) {
-    const auto name = json.substr(at + 1, closing_quote(json, at) - at - 1);
+    const auto name = json.substr(at + 1, runtime::closing_quote(json, at + 1) - at - 1);
     const auto end = end_of_member(json, at);
     if (std::ranges::find(known, name) == known.end()) others.append(others.empty() ? "{" : ",").append(json.substr(at, end - at));
     at = json.find('"', end);

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/avro/json_tree.hpp"
 
-#include <algorithm>
-#include <charconv>
-
 #include "runtime/text/json.hpp"
-#include "runtime/text/text_file.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::formats::avro {
 
@@ -23,8 +20,9 @@ const JsonValue& JsonValue::operator[](std::string_view member) const {
 
 const JsonValue* JsonTree::parse(std::string_view json) {
   if (!runtime::is_json(json)) return nullptr;  // the other functions rely on this
-  next_ = json.data();
-  end_ = next_ + json.size();
+  json_ = json;
+  next_ = 0;
+  next_escape_ = json.find('\\');
   values_.clear();
   unescaped_.clear();
   unescaped_.reserve(json.size());  // so that views of it stay valid
@@ -32,38 +30,18 @@ const JsonValue* JsonTree::parse(std::string_view json) {
 }
 
 char JsonTree::skip_separators() {
-  while (*next_ <= ' ' || *next_ == ',' || *next_ == ':') ++next_;
-  return *next_;
-}
-
-void JsonTree::read_escape() {
-  constexpr std::string_view kLetters = "bfnrt\"\\/", kMeanings = "\b\f\n\r\t\"\\/";
-  if (next_[1] != 'u') {
-    unescaped_ += kMeanings[kLetters.find(next_[1])];
-    next_ += 2;
-    return;
-  }
-  std::string units, text;
-  for (; next_[0] == '\\' && next_[1] == 'u'; next_ += 6) {
-    unsigned unit = 0;
-    std::from_chars(next_ + 2, next_ + 6, unit, 16);
-    units += {static_cast<char>(unit >> 8), static_cast<char>(unit)};
-  }
-  runtime::append_utf16(text, units, runtime::Encoding::utf16_be);
-  unescaped_ += text;
+  while (json_[next_] <= ' ' || json_[next_] == ',' || json_[next_] == ':') ++next_;
+  return json_[next_];
 }
 
 std::string_view JsonTree::read_string() {
-  const auto* start = ++next_;
-  while (*next_ != '"' && *next_ != '\\') ++next_;
-  if (*next_ == '"') return {start, next_++};
+  const auto start = next_ + 1, end = runtime::closing_quote(json_, start);
+  const std::string_view text(&json_[start], end - start);
+  next_ = end + 1;
+  if (next_escape_ > end) return text;
+  next_escape_ = json_.find('\\', end);
   const auto offset = unescaped_.size();
-  unescaped_.append(start, next_);
-  while (*next_ != '"') {
-    if (*next_ == '\\') read_escape();
-    else unescaped_ += *next_++;
-  }
-  ++next_;
+  runtime::append_unescaped(unescaped_, text);
   return std::string_view(unescaped_).substr(offset);
 }
 
@@ -73,7 +51,7 @@ bool JsonTree::read_value(std::string_view name, int depth) {
   if (index == kMaxValues || depth > 256) return false;
   values_.emplace_back();
   const char first = skip_separators();
-  const auto* start = next_;
+  const auto start = next_;
   JsonValue value{.name = name};
   if (first == '"') {
     value.kind = string;
@@ -85,9 +63,9 @@ bool JsonTree::read_value(std::string_view name, int depth) {
     ++next_;
   } else {
     value.kind = first == 'n' ? null : first == 't' || first == 'f' ? boolean : number;
-    next_ = std::find_if(next_, end_, [](char c) { return c <= ' ' || c == ',' || c == '}' || c == ']'; });
+    next_ = runtime::json_scalar_end(json_, next_);
   }
-  value.json = {start, next_};
+  value.json = {&json_[start], next_ - start};
   if (value.kind != string) value.text = value.json;
   value.extent = values_.size() - index;
   values_[index] = value;

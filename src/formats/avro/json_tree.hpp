@@ -45,10 +45,10 @@ class JsonTree {
  private:
   bool read_value(std::string_view name, int depth);
   std::string_view read_string();
-  void read_escape();
   char skip_separators();
 
-  const char *next_ = nullptr, *end_ = nullptr;
+  std::string_view json_;
+  std::size_t next_ = 0, next_escape_ = 0;
   std::vector<JsonValue> values_;
   std::string unescaped_;
 };

@@ -9,6 +9,7 @@
 #include "formats/parquet/column_type.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -21,11 +22,6 @@ struct JsonTokens::Impl {
   std::string padded;
   std::vector<Token> tokens;
 
-  static std::string_view without_trailing_space(std::string_view text) {
-    while (!text.empty() && (text.back() == ' ' || text.back() == '\n' || text.back() == '\r' || text.back() == '\t')) text.remove_suffix(1);
-    return text;
-  }
-
   bool add(Value& value, std::string_view name, int depth) {
     JsonType type{};
     if (value.type().get(type) || tokens.size() > kMaxTokens) return false;
@@ -34,7 +30,7 @@ struct JsonTokens::Impl {
     token.name = name;
     if (type == JsonType::string) return !value.get_string().get(token.text);
     if (type == JsonType::object || type == JsonType::array) return add_container(value, type == JsonType::object, depth);
-    token.text = without_trailing_space(value.raw_json_token());
+    token.text = runtime::without_trailing_space(value.raw_json_token());
     token.is = type == JsonType::number ? Token::Is::number : type == JsonType::boolean ? Token::Is::boolean : Token::Is::null;
     return type == JsonType::number ? runtime::is_json_number(token.text) : token.text == "null" || token.text == "true" || token.text == "false";
   }
@@ -50,7 +46,7 @@ struct JsonTokens::Impl {
     auto& token = tokens[index];
     token.is = is_opaque ? Token::Is::opaque : is_object ? Token::Is::object : Token::Is::array;
     token.size = static_cast<std::uint32_t>(tokens.size() - index);
-    token.text = without_trailing_space({begin, end});
+    token.text = runtime::without_trailing_space({begin, end});
     return !is_opaque || runtime::is_json(token.text);
   }
 
@@ -79,7 +75,7 @@ JsonTokens::~JsonTokens() = default;
 const Token* JsonTokens::parse(std::string_view json) {
   auto& [parser, document, padded, tokens] = *impl_;
   tokens.clear();
-  json = Impl::without_trailing_space(json);
+  json = runtime::without_trailing_space(json);
   const auto first = json.find_first_not_of(" \t\r\n");
   // simdjson relies on a closed root to stay within its index.
   if (first == json.npos || !((json[first] == '{' && json.back() == '}') || (json[first] == '[' && json.back() == ']'))) return nullptr;

@@ -8,6 +8,7 @@
 #include "formats/parquet/conversion.hpp"
 #include "formats/record_parser.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -40,7 +41,7 @@ void append_interval(std::string& out, const duck::Interval& interval) {
 bool append_json_column(std::string& out, std::string_view text) {
   const bool is_valid = runtime::is_json(text);
   if (!is_valid) runtime::append_json_string(out, text);
-  else if (has_line_break(text)) append_without_whitespace(out, text);
+  else if (has_line_break(text)) runtime::append_without_whitespace(out, text);
   else out += text;
   return is_valid;
 }

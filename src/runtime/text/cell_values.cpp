@@ -8,6 +8,7 @@
 #include <cstdio>
 
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::runtime {
 
@@ -94,13 +95,7 @@ Result<void> CellOptions::check() const {
   return core::ok();
 }
 
-bool is_json_number(std::string_view text) {
-  take_prefix(text, "-");
-  const auto whole = take_digits(text);
-  if (whole.empty() || (whole.size() > 1 && whole.front() == '0')) return false;
-  if (take_prefix(text, ".") && take_digits(text).empty()) return false;
-  return take_exponent(text) && text.empty();
-}
+bool is_json_number(std::string_view text) { return !text.empty() && json_number_size(text) == text.size(); }
 
 Result<std::string> read_number(std::string_view cell, const CellOptions& options) {
   cell = trimmed(cell);

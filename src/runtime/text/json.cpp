@@ -9,6 +9,7 @@
 
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json_fault.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::runtime {
 
@@ -124,26 +125,6 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
 
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-/// Length of the JSON number that `text` begins with; 0 where that is none. Source: RFC 8259 section 6
-std::size_t number_size(std::string_view text) {
-  std::size_t at = text.starts_with('-') ? 1 : 0;
-  const auto digits = [&] {
-    const auto from = at;
-    while (at < text.size() && is_digit(text[at])) ++at;
-    return at - from;
-  };
-  const bool zero = text.substr(at).starts_with('0');
-  const auto whole = digits();
-  if (whole == 0 || (zero && whole > 1)) return 0;
-  if (text.substr(at).starts_with('.') && (++at, digits() == 0)) return 0;
-  if (at == text.size() || (text[at] != 'e' && text[at] != 'E')) return at;
-  ++at;
-  if (at < text.size() && (text[at] == '+' || text[at] == '-')) ++at;
-  return digits() == 0 ? 0 : at;
-}
-
 template <class Number>
 bool fits(std::string_view text) {
   Number number;
@@ -179,18 +160,13 @@ bool replace_large_numbers(std::span<char> json) {
   constexpr std::string_view kStandIn = "1e99";  // shorter than any that doesn't fit
   const std::string_view text(json.data(), json.size());
   bool found = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '"') {
-      for (++at; at < text.size() && text[at] != '"'; ++at)
-        if (text[at] == '\\') ++at;
-    } else if (is_digit(text[at]) || text[at] == '-') {
-      const auto size = std::max<std::size_t>(number_size(text.substr(at)), 1);
-      const bool starts_value = at == 0 || std::string_view("[:, \t\r\n").find(text[at - 1]) != text.npos;  // not in 1-99999999999999999999
-      if (starts_value && size > kStandIn.size() && !fits_machine(text.substr(at, size))) {
-        std::fill_n(std::copy(kStandIn.begin(), kStandIn.end(), json.data() + at), size - kStandIn.size(), ' ');
-        found = true;
-      }
-      at += size - 1;
+  for (std::size_t end = 0; end < text.size();) {
+    const auto number = next_json_number(text, end);
+    const auto at = end - number.size(), size = json_number_size(number);
+    const bool starts_value = at == 0 || std::string_view("[:, \t\r\n").find(text[at - 1]) != text.npos;  // not in +99999999999999999999
+    if (starts_value && size > kStandIn.size() && !fits_machine(text.substr(at, size))) {
+      std::fill_n(std::copy(kStandIn.begin(), kStandIn.end(), json.data() + at), size - kStandIn.size(), ' ');
+      found = true;
     }
   }
   return found;
@@ -237,10 +213,8 @@ std::string text_to_compare(const core::Json& payload) {
   simdjson::dom::element root;
   if (!parser.parse(simdjson::padded_string(payload.text)).get(root)) return simdjson::minify(root);
   // A number that fits no machine type is compared as it is written.
-  std::string text(payload.text.size() + simdjson::SIMDJSON_PADDING, '\0');
-  std::size_t size = 0;
-  if (simdjson::minify(payload.text.data(), payload.text.size(), text.data(), size)) return payload.text;
-  text.resize(size);
+  std::string text;
+  append_without_whitespace(text, payload.text);
   return text;
 }
 

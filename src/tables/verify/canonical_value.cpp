@@ -12,6 +12,7 @@
 #include "runtime/text/base64.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/hex.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::tables {
 
@@ -87,15 +88,10 @@ std::string canonical_scalar(const JsonMember& value, Type type) {
 std::string array_as_object(std::string_view array) {
   const auto elements = runtime::trimmed(array.substr(1, array.size() - 2));
   std::string object = elements.empty() ? "{" : "{\"\":";
-  int depth = 0;
-  bool in_string = false, is_escaped = false;
-  for (const char c : elements) {
-    object += c;
-    in_string ^= c == '"' && !is_escaped;
-    is_escaped = c == '\\' && !is_escaped;
-    if (in_string) continue;
-    depth += (c == '[' || c == '{') - (c == ']' || c == '}');
-    if (c == ',' && depth == 0) object += "\"\":";
+  for (std::size_t at = 0; at < elements.size();) {
+    const auto piece = runtime::json_value_at(elements, at);
+    object += piece == "," ? ",\"\":" : piece;
+    at += piece.size();
   }
   return object + "}";
 }

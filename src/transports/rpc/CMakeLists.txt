@@ -32,7 +32,7 @@ set_source_files_properties(${generated}/flexiconnect.capnp.c++ PROPERTIES LANGU
 flexi_library(flexi_transport_rpc
   SOURCES client.cpp client_connection.cpp codec_answer.cpp codec_request.cpp event_queue.cpp frames.cpp guard.cpp kj_loop.cpp
           incoming.cpp objects.cpp opening.cpp options.cpp registry.cpp rpc_connection.cpp server.cpp server_shard.cpp server_connection.cpp socket.cpp two_party_network.cpp
-          go/client_connection.cpp go/first_bytes.cpp go/gob_codec.cpp go/gob_reader.cpp go/gob_types.cpp go/gob_writer.cpp go/json_codec.cpp go/json_frames.cpp go/plan.cpp
+          go/client_connection.cpp go/first_bytes.cpp go/gob_codec.cpp go/gob_reader.cpp go/gob_types.cpp go/gob_writer.cpp go/json_codec.cpp go/plan.cpp
           go/server_connection.cpp go/stream.cpp
   LINKS flexi_core flexi_runtime flexi_net flexi_admission flexi_peer_client
   PRIVATE_LINKS flexi_rpc_schema flexi_json_codec)

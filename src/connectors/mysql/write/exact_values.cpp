@@ -12,6 +12,8 @@
 #include <limits>
 #include <optional>
 
+#include "runtime/text/json_scanner.hpp"
+
 namespace flexi::connectors::mysql {
 
 using core::Result;
@@ -181,14 +183,8 @@ Result<void> append_time(std::string& sql, std::string_view text, const Column& 
 }
 
 bool fits_binary_json(std::string_view json) {
-  bool is_in_string = false;
-  for (std::size_t i = 0; i < json.size(); ++i) {
-    const char c = json[i];
-    if (c == '\\') ++i;
-    is_in_string ^= c == '"';
-    if (is_in_string || (c != '-' && (c < '0' || c > '9'))) continue;
-    const auto number = json.substr(i, json.find_first_not_of("+-.0123456789eE", i) - i);
-    i += number.size() - 1;
+  std::size_t at = 0;
+  for (auto number = runtime::next_json_number(json, at); !number.empty(); number = runtime::next_json_number(json, at)) {
     std::int64_t negative = 0;
     std::uint64_t positive = 0;
     double real = 0;

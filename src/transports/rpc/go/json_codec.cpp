@@ -3,7 +3,7 @@
 
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
-#include "transports/rpc/go/json_frames.hpp"
+#include "runtime/text/json_scanner.hpp"
 #include "transports/rpc/go/server_codec.hpp"
 
 namespace flexi::transports::rpc::go {
@@ -118,7 +118,7 @@ class JsonCodec final : public ServerCodec {
   const std::size_t max_bytes_;
   const MethodLookup lookup_;
   Incoming incoming_;
-  JsonFrames frames_;
+  runtime::JsonFrames frames_;
   std::deque<std::string> texts_;  ///< what the last call's views look at
 };
 
