@@ -292,6 +292,29 @@ def test_a_restored_server_stays_refused_when_it_has_used_the_gtids_again(feed):
         assert feed.drain(status=1) == [] and "restored" in feed.said
 
 
+def test_invalid_enum_values_are_mirrored_and_excuse_no_other_value(mirror):
+    sql, target = mirror.source.sql, MysqlDatabase(mirror.source.server)
+    postgres_url, mirror.target_url = mirror.target_url, target.url()
+    sql("""CREATE TABLE t (id int, k enum('a'), e enum('0','it''s') NOT NULL, blank enum('a',''), v varchar(9), PRIMARY KEY (id, k));
+           CREATE TABLE keyless (e enum('a')); INSERT INTO t VALUES (1, 'x', 'x', '', ''), (2, 'a', '0', NULL, ''), (3, 'x', 'x', 'a', '')""")
+    for change in (
+        "INSERT INTO keyless VALUES (NULL), ('a')" + ", ('x')" * 1100,
+        "UPDATE t SET e = 'x', v = 'v'; DELETE FROM t WHERE id = 3; DELETE FROM keyless WHERE e = 0 LIMIT 1",
+    ):
+        sql(change)
+        said = mirror.drain()
+        for rows in ("SELECT id, k + 0, e + 0, blank + 0, v FROM t ORDER BY id", "SELECT e + 0 FROM keyless ORDER BY 1"):
+            assert target.sql(rows) == sql(rows)
+    assert "innodb_flush_log_at_trx_commit = 1" in said
+    assert mirror.verify().returncode == 0
+    target.sql("ALTER TABLE t MODIFY v varchar(1)")
+    sql("UPDATE t SET v = 'too long'")
+    mirror.waits("column 'v'")
+    assert target.sql("SELECT DISTINCT v FROM t") == [("v",)]
+    mirror.target_url = postgres_url
+    mirror.sync()
+
+
 def test_it_resumes_after_the_server_has_crashed(feed):
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
     feed.drain()

@@ -2,6 +2,7 @@
 #include "connectors/mysql/write/converter.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "connectors/mysql/write/column_types.hpp"
 #include "connectors/mysql/write/exact_values.hpp"
@@ -25,12 +26,18 @@ Result<void> append_bytes_literal(std::string& sql, std::string_view text, const
   return core::ok();
 }
 
+bool lacks_empty_label(std::string_view type) {
+  return type.starts_with("enum(") &&
+         std::ranges::all_of(std::array{"('')", "('',", ",'',", ",'')"}, [type](auto label) { return type.find(label) == type.npos; });
+}
+
 }  // namespace
 
 void LiteralRow::clear() {
   columns.clear();
   values.clear();
   ends.clear();
+  invalid_enums = 0;
 }
 
 void LiteralRow::add(const Column& column, std::string_view sql) {
@@ -49,6 +56,7 @@ Result<void> Converter::add(LiteralRow& row, const JsonMember& field, const Colu
   auto appended = append(row.values, field, column);
   if (appended) row.add(column);
   else appended.error().message = runtime::cell_problem(column.name, field.text, appended.error().message);
+  row.invalid_enums += is_invalid_enum(field, column);
   return appended;
 }
 
@@ -58,7 +66,13 @@ bool Converter::is_missing(const JsonMember& field, const Column& column) const 
   if (field.kind != JsonMember::Kind::string) return false;
   if (!is_csv_row || !field.text.empty()) return cells.is_null(field.text);
   if (const auto inferred = inferred_type_of(column)) return inferred->type != tables::Type::text;
-  return column.type() != tables::Type::text || (column.data_type == "enum" && column.declared.find("''") == std::string::npos);
+  return column.type() != tables::Type::text || lacks_empty_label(column.declared);
+}
+
+bool Converter::is_invalid_enum(const JsonMember& field, const Column& column) const {
+  if (!field.text.empty() || !schema || schema->engine != kEngine || !lacks_empty_label(column.declared) || is_missing(field, column)) return false;
+  const auto* source = schema->find(field.name);
+  return source && lacks_empty_label(source->native_type);
 }
 
 tables::Type Converter::source_type(std::string_view field, const Column& column) const {

@@ -16,6 +16,7 @@ struct LiteralRow {
   std::vector<const Column*> columns{};
   std::string values{};             ///< each is followed by a comma
   std::vector<std::size_t> ends{};  ///< where those commas are
+  std::size_t invalid_enums = 0;    ///< the empty values (index 0) that a non-strict source has stored for invalid labels
 
   void clear();
   /// Ends the value that was appended to `values`.
@@ -38,6 +39,7 @@ struct Converter {
  private:
   core::Result<void> append(std::string& sql, const runtime::JsonMember& field, const Column& column) const;
   bool is_missing(const runtime::JsonMember& field, const Column& column) const;
+  bool is_invalid_enum(const runtime::JsonMember& field, const Column& column) const;
   tables::Type source_type(std::string_view field, const Column& column) const;
   core::Result<void> append_numeric(std::string& sql, const runtime::JsonMember& field, const Column& column) const;
   core::Result<void> append_text(std::string& sql, std::string_view text, const Column& column) const;

@@ -11,6 +11,7 @@
 #include "connectors/mysql/write/applier.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
 #include "drivers/endpoint/connection_pool.hpp"
+#include "drivers/endpoint/warning_reporter.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -22,13 +23,14 @@ std::string pool_key_of(const drivers::mysql::Login& login) {
   return quoted_names(std::vector{login.user, login.password, login.database, login.sslmode, login.sslrootcert, login.sslcert, login.sslkey});
 }
 
-class TableDestination final : public core::Destination {
+class TableDestination final : public core::Destination, public drivers::WarningReporter {
  public:
   explicit TableDestination(WriteOptions options)
       : options_(std::move(options)), pool_(address().login.host + ":" + std::to_string(address().login.port), pool_key_of(address().login)) {}
 
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
+  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
   std::string checkpoint() const override { return applied_writer_.empty() ? "" : std::to_string(applied_offset_) + " " + applied_writer_; }
 
@@ -64,6 +66,13 @@ class TableDestination final : public core::Destination {
     return options_.is_mirror() ? make_change_applier(session, options_, delivery) : make_row_applier(session, options_, delivery);
   }
 
+  Result<void> check_durability(WriteSession& session) {
+    FLEXI_TRY(const auto setting, session.query("SELECT @@innodb_flush_log_at_trx_commit IN (0, 2)"));
+    if (const auto warn = std::exchange(warn_, {}); setting.at(0)[0] == "1")
+      warn(address().login.host + ": a crash of this MySQL server can lose delivered rows. To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    return core::ok();
+  }
+
   Result<void> borrow_and_store(const core::Delivery& delivery) {
     auto connection = pool_.borrow().connection;
     if (!connection) {
@@ -71,6 +80,7 @@ class TableDestination final : public core::Destination {
     }
     WriteSession session(*connection);
     FLEXI_TRY(session.configure(!options_.is_mirror()));
+    FLEXI_TRY(warn_ ? check_durability(session) : core::ok());
     writer_ = delivery.writer;
     FLEXI_TRY(writer_.empty() ? core::ok() : lock_writer(session, writer_, fence_));
     const auto applier = make_applier(session, delivery);
@@ -155,6 +165,7 @@ class TableDestination final : public core::Destination {
 
   const WriteOptions options_;
   drivers::ConnectionPool<Connection> pool_;
+  Warn warn_;  ///< empty once the server has been checked
   std::optional<std::int64_t> fence_;
   std::string writer_, applied_writer_;
   tables::WriterCursor cursor_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
+#include <vector>
 
 namespace flexi::connectors::mysql {
 
@@ -55,6 +56,16 @@ Result<void> WriteSession::write(const std::string& table, const std::string& sq
   return core::ok();
 }
 
+Result<void> WriteSession::write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows, std::size_t invalid_enums) {
+  FLEXI_TRY(execute("SET @strict_mode = @@sql_mode, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'"));
+  expected_truncations_ = invalid_enums;
+  auto written = write(table, sql, expected_rows);
+  if (written) written = finish_write();
+  expected_truncations_ = 0;
+  FLEXI_TRY(connection_.is_broken() ? core::ok() : execute("SET sql_mode = @strict_mode"));
+  return written;
+}
+
 Result<void> WriteSession::finish_write() {
   if (!std::exchange(is_writing_, false)) return core::ok();
   if (const auto written = connection_.receive(); !written) {
@@ -66,12 +77,18 @@ Result<void> WriteSession::finish_write() {
                    "trailing spaces. Drop that index, or give the key a binary NO PAD collation");
   }
   skipped_rows_ += expected_rows_ - std::min(expected_rows_, connection_.affected_rows());
-  if (connection_.warning_count() == 0) return core::ok();
+  if (connection_.warning_count() == expected_truncations_) return core::ok();
+  const auto count = connection_.warning_count();
   FLEXI_TRY(const auto warnings, connection_.query("SHOW WARNINGS"));
   if (warnings.empty()) return refusal("it causes a warning, which max_error_count = 0 hides");
+  std::vector<std::string> reasons;
   for (const auto& warning : warnings)
-    if (!is_harmless_warning(warning[1])) return refusal(warning[2]);
-  return core::ok();
+    if (!is_harmless_warning(warning[1])) reasons.push_back(warning[2]);
+  if (expected_truncations_ == 0) return reasons.empty() ? core::ok() : Result<void>(refusal(reasons.front()));
+  if (reasons.size() == expected_truncations_ && warnings.size() == count) return core::ok();
+  std::string all = "it causes more warnings than its empty ENUM values explain";
+  for (const auto& reason : reasons) all += "; " + reason;
+  return refusal(all);
 }
 
 Result<drivers::mysql::Rows> WriteSession::query(const std::string& sql) {

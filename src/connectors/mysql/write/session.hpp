@@ -18,6 +18,8 @@ class WriteSession {
   core::Result<void> configure(bool checks_foreign_keys);
   /// @param expected_rows if not 0, the rows that it does not affect count as skipped
   core::Result<void> write(const std::string& table, const std::string& sql, std::uint64_t expected_rows = 0);
+  /// As write(), but without the strict mode, which refuses LiteralRow::invalid_enums. Each causes one warning, and any further one is a refusal.
+  core::Result<void> write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows, std::size_t invalid_enums);
   core::Result<void> finish_write();
   core::Result<drivers::mysql::Rows> query(const std::string& sql);
   core::Result<void> execute(const std::string& sql);
@@ -39,7 +41,7 @@ class WriteSession {
 
   Connection& connection_;
   std::string table_;
-  std::size_t max_statement_bytes_ = 0;
+  std::size_t max_statement_bytes_ = 0, expected_truncations_ = 0;
   std::uint64_t expected_rows_ = 0, skipped_rows_ = 0;
   bool is_writing_ = false, has_refused_row_ = false;
 };

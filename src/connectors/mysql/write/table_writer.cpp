@@ -93,6 +93,7 @@ Result<void> TableWriter::write(const LiteralRow& row) {
   FLEXI_TRY(const auto hash, key_hash(row));
   FLEXI_TRY(insert_.empty() || row.columns != columns_ ? start_insert(row.columns) : core::ok());
   if (on_key_ == OnKey::update) inserted_keys_.insert(hash);
+  invalid_enums_ += row.invalid_enums;
   insert_.append(inserted_rows_++ == 0 ? "(" : ",(").append(row.values, 0, row.values.size() - 1).push_back(')');
   return flush_if_full();
 }
@@ -129,11 +130,15 @@ Result<void> TableWriter::flush_if_full() {
 
 Result<void> TableWriter::flush() {
   FLEXI_TRY(delete_.empty() ? core::ok() : session_.write(table_.name, delete_));
-  FLEXI_TRY(insert_.empty() ? core::ok() : session_.write(table_.name, insert_ += conflict_clause(), on_key_ == OnKey::skip ? inserted_rows_ : 0));
+  if (!insert_.empty()) {
+    insert_ += conflict_clause();
+    const auto rows = on_key_ == OnKey::skip ? inserted_rows_ : 0;
+    FLEXI_TRY(invalid_enums_ == 0 ? session_.write(table_.name, insert_, rows) : session_.write_invalid_enums(table_.name, insert_, rows, invalid_enums_));
+  }
   delete_.clear();
   insert_.clear();
   inserted_keys_.clear();
-  inserted_rows_ = 0;
+  inserted_rows_ = invalid_enums_ = 0;
   return core::ok();
 }
 

@@ -45,7 +45,7 @@ class TableWriter {
   Columns key_, columns_;
   OnKey on_key_ = OnKey::fail;
   std::string delete_, insert_;  ///< sent in this order
-  std::size_t inserted_rows_ = 0;
+  std::size_t inserted_rows_ = 0, invalid_enums_ = 0;
   std::unordered_set<std::size_t> inserted_keys_;
 };
 
