@@ -91,7 +91,7 @@ def test_a_poll_brings_only_what_is_new(make_api, tmp_path, style, poll):
         items += new
         api.requests.clear()
         assert read(tmp_path, url) == new
-        assert (api.requests[0].query in ({}, {"page": "1"})) == (poll == "first")
+        assert (api.requests[0].query in ({}, {"page": "0"})) == (poll == "first")
 
 
 def test_a_numbered_page_that_grows_while_it_is_read(make_api, tmp_path):
@@ -102,7 +102,27 @@ def test_a_numbered_page_that_grows_while_it_is_read(make_api, tmp_path):
         items[:] = orders(0, 5)
         return page
 
-    assert read(tmp_path, f"{make_api(answer).url}#items=$.items&every=1h&poll=last&page_param=page") == orders(0, 5)
+    assert read(tmp_path, f"{make_api(answer).url}?page=1#items=$.items&every=1h&poll=last&page_param=page") == orders(0, 5)
+
+
+NUMBERINGS = {
+    "from 0": {"": [1, 2], "0": [1, 2], "1": [3]},
+    "only 0": {"": [1, 2, 3], "0": [1, 2, 3]},
+    "0 is the first": {"0": [1, 2], "1": [1, 2], "2": [3]},
+    "0 is the last": {"": [1, 2], "0": [3], "1": [1, 2], "2": [3]},
+    "0 is everything": {"": [1, 2, 3], "0": [1, 2, 3], "1": [1, 2], "2": [3]},
+    "0 is refused": {"0": (400, {}, {}), "1": [1, 2], "2": [3]},
+    "0 fails": {"": [1, 2], "0": (500, {}, {}), "1": [1, 2], "2": [3]},
+    "unclear": {"": (400, {}, {}), "0": [0], "1": [1, 2], "2": [3]},
+}
+
+
+@pytest.mark.parametrize("numbering", NUMBERINGS)
+def test_the_number_of_the_first_page_is_detected(make_api, tmp_path, numbering):
+    url = make_api(lambda request: NUMBERINGS[numbering].get(request.query.get("p", ""), [])).url + "#page_param=p"
+    first = run_copy(tmp_path, url, "-", "--limit", 1)
+    assert json_lines(first.stdout) + read(tmp_path, url) == [1, 2, 3]
+    assert ("add p=0 or p=1" in first.said) == (numbering == "unclear")
 
 
 def test_equal_records_are_counted_and_may_move(make_api, tmp_path):
@@ -157,6 +177,7 @@ def test_the_query_is_the_apis_alone(make_api, tmp_path):
     assert len(read(tmp_path, api.url + target, "--restart")) == 2
     assert len(read(tmp_path, f"{api.url}{target}2#id=n")) == 1, "another query is another source"
     assert [request.target for request in api.requests] == [target, f"{target}2"]
+    assert "options follow a #" in run_copy(tmp_path, f"{api.url}?page_param=p", "-").said
 
 
 def test_etag_and_retry_after(make_api, tmp_path):

@@ -27,7 +27,8 @@ void Options::describe(runtime::OptionVisitor& v) {
           {.one_of = "auto, json, jsonl, csv, tsv, lines, whole"});
   v.field("cursor", cursor, "The field with the next page's URL or, with cursor_param, its cursor; by default the Link header is followed");
   v.field("cursor_param", cursor_param, "The query parameter that takes the cursor");
-  v.field("page_param", page_param, "The query parameter that takes the page number; it starts at its value in the address, or at 1");
+  v.field("page_param", page_param,
+          "The query parameter that takes the page number; it starts at its value in the address, or else at 0 or 1, as the API counts");
   v.field("offset_param", offset_param, "The query parameter that takes the number of items to skip");
   v.field("max_empty_pages", max_empty_pages, "Stop after this many empty pages in a row, although they name a next one", {.least = 1, .most = 1'000'000});
   v.field("max_page_bytes", max_page_bytes, "The largest response, after decompression", {.least = 1024, .most = std::int64_t{formats::kMaxRecordBytes}});

@@ -20,7 +20,13 @@ class PageClient {
   /// The cursor, number or target of the page that the address itself names.
   core::Result<std::string> first_page() const;
 
+  enum class Numbering { from_first_page, from_zero, unclear };
+  /// Whether there is a page 0 before first_page(). It asks the API only if the address has no page number.
+  core::Result<Numbering> detect_numbering(core::Intake& intake);
+
  private:
+  /// @return an empty page if it is refused; none if the answer is unusable
+  core::Result<std::optional<Page>> probe(core::Intake& intake, const std::string& number);
   std::string url_of(const std::string& page) const;
   core::Result<drivers::http::Response> get(core::Intake& intake, const std::string& url, const std::string& etag);
   core::Error failure_of(const drivers::http::Response& response, bool is_first_page) const;

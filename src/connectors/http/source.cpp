@@ -52,6 +52,7 @@ class PagedSource final : public core::Source {
     if (std::exchange(position_.parameter, options_.parameter()) != options_.parameter() && !position_.page.empty())
       return core::invalid_argument("the stored position belongs to other paging options: restore them, or use `copy --restart` or `sources reset`");
     position_.finished = false;
+    warn_of_misplaced_options();
     count_unmatched();
     do {
       FLEXI_TRY(poll());
@@ -62,8 +63,9 @@ class PagedSource final : public core::Source {
 
   Result<void> poll() {
     visited_.clear();
+    FLEXI_TRY(position_.page.empty() && !knows_first_page_ ? detect_first_page() : core::ok());
     for (std::int64_t empty_pages = 0; empty_pages < options_.max_empty_pages;) {
-      FLEXI_TRY(auto page, pages_.fetch(*intake_, position_.page, position_.unmodified_polls < kMaxUnmodifiedPolls ? position_.etag : ""));
+      FLEXI_TRY(auto page, pages_.fetch(*intake_, requested_page(), position_.unmodified_polls < kMaxUnmodifiedPolls ? position_.etag : ""));
       position_.unmodified_polls = page ? 0 : position_.unmodified_polls + 1;
       FLEXI_TRY(const bool has_next, page ? take_page(*page) : Result<bool>(false));
       intake_->report_connected();
@@ -75,11 +77,22 @@ class PagedSource final : public core::Source {
     return push();
   }
 
-  const std::string& current_page() const { return position_.page.empty() ? first_page_ : position_.page; }
+  Result<void> detect_first_page() {
+    FLEXI_TRY(const auto numbering, pages_.detect_numbering(*intake_));
+    if (numbering == PageClient::Numbering::unclear)
+      warn("reading starts at page 1, but the API may count from 0 (add " + options_.page_param + "=0 or " + options_.page_param + "=1 to the query)");
+    if (numbering == PageClient::Numbering::from_zero) detected_first_page_ = "0";
+    return core::ok();
+  }
+
+  /// Empty: the one that the address names.
+  const std::string& requested_page() const { return position_.page.empty() ? detected_first_page_ : position_.page; }
+  const std::string& current_page() const { return requested_page().empty() ? first_page_ : requested_page(); }
 
   /// Adds its new records and moves the position. @return whether another page follows
   Result<bool> take_page(Page& page) {
     if (position_.page.empty() && !page.warning.empty()) warn(page.warning);
+    knows_first_page_ |= position_.page.empty() && page.size != 0u;
     if (pages_may_overlap()) warn_if_stuck(page);
     if (repeats_previous(page) || (options_.is_numbered() && page.size == 0u)) page = {};
     FLEXI_TRY(const auto next, find_next(page));
@@ -116,7 +129,7 @@ class PagedSource final : public core::Source {
     // The page may still grow. It is complete only if it is read after the next one has begun.
     FLEXI_TRY(const auto following, pages_.fetch(*intake_, next));
     if (following->size == 0u || following->digest_of_first(*page.size) == page.digest) return std::string();
-    FLEXI_TRY(auto complete, pages_.fetch(*intake_, position_.page));
+    FLEXI_TRY(auto complete, pages_.fetch(*intake_, requested_page()));
     page = std::move(*complete);
     full_page_size_ = std::max(full_page_size_, *page.size);
     return next;
@@ -229,6 +242,13 @@ class PagedSource final : public core::Source {
     if (warnings_.insert(text).second) intake_->report_notice("warning: " + name_ + ": " + text);
   }
 
+  /// Only of those that no API is likely to have.
+  void warn_of_misplaced_options() {
+    for (const std::string option : {"page_param=", "offset_param=", "cursor_param=", "items=$", "cursor=$"})
+      if (api_->url().find('?' + option) != std::string::npos || api_->url().find('&' + option) != std::string::npos)
+        warn(option.substr(0, option.find('=')) + " is sent to the API as part of its query (options follow a #)");
+  }
+
   void warn_of_repeats() {
     warn("only " + std::to_string(kMaxRemembered) + " records are remembered, so further ones are read again (to drop them, set id or poll=last)");
   }
@@ -239,7 +259,8 @@ class PagedSource final : public core::Source {
   PageClient pages_{*api_, options_};
   core::Intake* intake_ = nullptr;
   Position position_;
-  std::string first_page_;
+  std::string first_page_, detected_first_page_;
+  bool knows_first_page_ = false;  ///< an empty API does not show how it counts
   std::size_t full_page_size_ = 0;
   std::unordered_map<std::uint64_t, std::int64_t> unmatched_;  ///< how often each known record may still come
   std::unordered_set<std::uint64_t> visited_;
