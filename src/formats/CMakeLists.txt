@@ -12,13 +12,14 @@ flexi_library(flexi_formats
 target_sources(flexi_formats PRIVATE container_formats.cpp encode_options.cpp file_writer.cpp temporary_file.cpp)
 flexi_test(formats_test SOURCES parsers_test.cpp field_parser_test.cpp LINKS flexi_formats)
 flexi_library(flexi_objects SOURCES objects/manifest.cpp objects/object_layout.cpp objects/object_reader.cpp objects/record_spool.cpp objects/store_destination.cpp
-  LINKS flexi_formats)
+  objects/type_drift.cpp LINKS flexi_formats)
 find_package(simdjson CONFIG REQUIRED)
 target_link_libraries(flexi_formats PRIVATE simdjson::simdjson)
 target_sources(flexi_formats PRIVATE
   parquet/column_type.cpp parquet/conversion.cpp parquet/duckdb_api.cpp parquet/footer.cpp parquet/json_tokens.cpp parquet/numbers.cpp
   parquet/parquet.cpp parquet/reader.cpp parquet/row_spool.cpp parquet/session.cpp parquet/table_layout.cpp parquet/times.cpp
-  parquet/value_profile.cpp parquet/vector_reader.cpp parquet/vector_writer.cpp parquet/writer.cpp parquet/chunk_feed.cpp)
+  parquet/value_profile.cpp parquet/vector_reader.cpp parquet/vector_writer.cpp parquet/writer.cpp parquet/chunk_feed.cpp parquet/arrow_schema.cpp
+  parquet/page_checksums.cpp partition_folders.cpp)
 flexi_fuzz(parquet_fuzz SOURCES parquet/parquet_fuzz.cpp LINKS flexi_formats)
 flexi_fuzz(file_fuzz SOURCES file_fuzz.cpp LINKS flexi_formats)
 flexi_fuzz(field_parser_fuzz SOURCES field_parser_fuzz.cpp LINKS flexi_formats)

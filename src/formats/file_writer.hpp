@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/result.hpp"
 #include "formats/encode_options.hpp"
@@ -17,6 +19,11 @@ struct FileRecord {
   std::string_view schema{};
   bool is_csv_row = false;
   std::string_view cell_format{};
+};
+
+struct FileColumn {
+  std::string name, type;  ///< as in the option `types`
+  bool is_inferred;        ///< from this file's values
 };
 
 /// Receives a file's bytes in order. Its errors are never invalid_argument.
@@ -33,6 +40,8 @@ class FileWriter {
   virtual core::Result<void> add(const FileRecord& record) = 0;
   /// Writes the rest, which may be everything and take long. If no record was accepted, the sink gets nothing.
   virtual core::Result<void> finish() = 0;
+  /// For the records so far, if the format takes the option `types`.
+  virtual std::vector<FileColumn> columns() const { return {}; }
   /// core::Destination::escaped_cells()
   virtual std::uint64_t escaped_cells() const { return 0; }
 };

@@ -257,3 +257,24 @@ def test_a_download_with_another_checksum_is_not_installed(tmp_path):
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "XDG_CACHE_HOME": str(tmp_path)}
     done = subprocess.run([ROOT / "tools/duckdb", tmp_path / "lib"], env=environment, capture_output=True, text=True, timeout=60)
     assert (done.returncode, "SHA-256" in done.stderr, os.listdir(tmp_path / "lib")) == (1, True, [])
+
+
+def test_arrows_durations_are_seconds_in_every_unit(pa, tmp_path):
+    span = datetime.timedelta(seconds=-90)
+    nested = pa.struct({"n": pa.int64(), "list": pa.list_(pa.duration("ms")), "map": pa.map_(pa.string(), pa.duration("us"))})
+    units = {unit: pa.array([span], pa.duration(unit)) for unit in ("s", "ms", "us", "ns")}
+    others = {"longest": pa.array([2**63 - 1], pa.duration("ns")), "nested": pa.array([{"n": 7, "list": [span, None], "map": [("k", span)]}], nested)}
+    pa.parquet.write_table(pa.table(units | others), tmp_path / "in.parquet")
+    run_copy(tmp_path, "in.parquet", "out.parquet")
+    wanted = dict.fromkeys(units, -90) | {"longest": Decimal("9223372036.854775807"), "nested": {"n": 7, "list": [-90, None], "map": {"k": -90}}}
+    for file in ("in.parquet", "out.parquet"):
+        assert exact(run_copy(tmp_path, file, "-").stdout) == wanted
+
+
+@pytest.mark.parametrize("layout", [{"use_dictionary": True}, {"use_dictionary": False, "data_page_version": "2.0"}], ids=["dictionary", "version 2"])
+def test_a_wrong_page_checksum_refuses_the_file(pa, tmp_path, layout):
+    file, table = tmp_path / "in.parquet", pa.table({"n": range(400), "text": [f"<{n}>".ljust(500) for n in range(400)]})
+    pa.parquet.write_table(table, file, compression="none", write_page_checksum=True, row_group_size=200, data_page_size=1, write_batch_size=100, **layout)
+    assert run_copy(tmp_path, file, "-").stdout.count(b"\n") == 400
+    (tmp_path / "damaged.parquet").write_bytes(file.read_bytes().replace(b"<390>", b"<391>"))
+    assert "checksum is wrong" in run_copy(tmp_path, "damaged.parquet", "-", status=1).said

@@ -164,3 +164,19 @@ def test_stored_formats_stay(pa, tmp_path):
     run_copy(tmp_path, "-", "out.parquet")
     assert numbers_in(pa, tmp_path) == [1.5]
     assert re.fullmatch(r"whole \d+ ab957a019faf38b0\n", (tmp_path / ".out.parquet.flexiconnect").read_text())
+
+
+def test_types_that_can_differ_within_a_folder_are_reported(pa, tmp_path):
+    def said(address):
+        return run_copy(tmp_path, "-", address, stdin=b'{"k":"a","n":1}\n{"k":"b","n":1.5}\n{"k":"c","n":2}\n').said
+
+    assert said("parts/k={{ $.k }}/?format=parquet").count('the column "n" changes from int64 to decimal(18,1)') == 1
+    assert "types=n:decimal(18,1)" in said("one/?format=parquet"), "another copy may write other types"
+    assert "option types" not in said("fixed/k={{ $.k }}/?format=parquet&types=n:decimal(18,1)") + said("{{ $.k }}.parquet")
+
+
+def test_the_columns_of_partition_folders_are_reported_with_a_step_that_adds_them(pa, tmp_path):
+    rows = [{"n": 1, "weekday": "Mon", "day": "a"}, {"n": 2, "weekday": "Tue", "day": "b"}]
+    pa.parquet.write_to_dataset(pa.Table.from_pylist(rows), tmp_path / "n=any", partition_cols=["weekday", "day"])
+    [step] = re.findall("This step adds them: (.*)", run_copy(tmp_path, "n=any/**/*.parquet", "first.jsonl").said)
+    assert sorted(json_lines(run_copy(tmp_path, "n=any/**/*.parquet", "-", "--step", step).stdout), key=str) == rows

@@ -20,7 +20,7 @@ class ContainerInput {
  public:
   ContainerInput(const OpenFile& file, const RecordReader::Context& context) : file_(file), context_(context) {}
 
-  Result<bool> read(const formats::ContainerFormat& format, Position& position) {
+  Result<bool> read(const formats::ContainerFormat& format, Position& position, formats::PartitionFolders* folders) {
     FLEXI_TRY(format.check_installed());
     if (position.offset > 0) {
       FLEXI_TRY(const bool unchanged, TextBuffer(file_, ByteInput::Kind::file).resume(position, [this] { return context_.intake.stopping(); }));
@@ -32,6 +32,7 @@ class ContainerInput {
     for (bool is_first = true;; is_first = false) {
       FLEXI_TRY(const auto record, reader->next());
       if (!record) break;
+      if (is_first && folders) folders->check(context_.path, record->schema, context_.intake);
       if (is_first) position = whole;
       if (is_first && position.lines > 0) context_.intake.report_notice(context_.path + ": resuming at row " + std::to_string(position.lines + 1));
       if (add(*record, position.lines++)) continue;
@@ -98,8 +99,9 @@ const formats::ContainerFormat* container_of(const formats::ReadOptions& options
   return nullptr;
 }
 
-Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file, const RecordReader::Context& context, Position& position) {
-  auto result = ContainerInput(file, context).read(format, position);
+Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file, const RecordReader::Context& context, Position& position,
+                            formats::PartitionFolders* folders) {
+  auto result = ContainerInput(file, context).read(format, position, folders);
   if (!result) result.error().message.insert(0, (context.path == "-" ? "stdin" : context.path) + ": ");
   return result;
 }

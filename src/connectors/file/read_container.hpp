@@ -9,6 +9,7 @@
 #include "connectors/file/checkpoint.hpp"
 #include "connectors/file/record_reader.hpp"
 #include "formats/container_formats.hpp"
+#include "formats/partition_folders.hpp"
 
 namespace flexi::connectors::file {
 
@@ -17,6 +18,7 @@ const formats::ContainerFormat* container_of(const formats::ReadOptions& options
 
 /// Adds the records after `position`, and advances it. A stream or a compressed file is first copied to a temporary file.
 /// @return false if the content before the position has changed; cancelled if the intake takes no more
-core::Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file, const RecordReader::Context& context, Position& position);
+core::Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file, const RecordReader::Context& context, Position& position,
+                                  formats::PartitionFolders* folders = nullptr);
 
 }  // namespace flexi::connectors::file

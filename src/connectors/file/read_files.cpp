@@ -195,7 +195,7 @@ class FilesReader {
     if (is_marker || (may_wait && has_writer(file.file) == true)) return false;
     const auto idle = idle_time(*file.status);
     intake_.report_progress(static_cast<std::uint64_t>(done_), static_cast<std::uint64_t>(total_));
-    const auto unchanged = read_container(format, file.file, context_of(file), file.mark.position);
+    const auto unchanged = read_container(format, file.file, context_of(file), file.mark.position, &partition_folders_);
     if (!unchanged) return may_wait && std::chrono::abs(idle) < kFileStallTime ? false : unchanged;  // it may still be arriving
     if (!unchanged.value()) {
       if (options_.follow || files_.has_rotated_copy(file)) return displace(file);
@@ -341,6 +341,7 @@ class FilesReader {
   const core::Timestamp started_ = std::chrono::system_clock::now();
   std::optional<core::Error> failure_;
   std::int64_t done_ = 0, total_ = 0;
+  formats::PartitionFolders partition_folders_;
   bool refused_ = false;  ///< the intake takes no more
 };
 

@@ -204,7 +204,7 @@ class SourceRun {
   Result<void> read_body(const ListedObject& object, const std::string& name) {
     intake_.report_connected();
     const auto partition = std::to_string(ReadState::fingerprint(object));
-    formats::ObjectInput input{.name = name, .partition = partition, .position = state_.position_of(object)};
+    formats::ObjectInput input{.name = name, .partition = partition, .folders = folders_, .position = state_.position_of(object)};
     input.read = [this, left = object.bytes]() mutable -> Result<std::string_view> {
       FLEXI_TRY(const auto bytes, client_->read());
       if (bytes.empty() && left > 0) return core::unavailable("the download ended early");
@@ -235,6 +235,7 @@ class SourceRun {
   Lister lister_;
   ReadState state_;
   std::map<std::uint64_t, Failure> failures_;  ///< by fingerprint
+  formats::PartitionFolders folders_;
   Clock::time_point push_at_{};
   bool is_refused_ = false;
   std::uint64_t done_bytes_ = 0, total_bytes_ = 0;

@@ -101,6 +101,7 @@ class ObjectReader {
     for (auto number = input_.position;; ++number) {
       FLEXI_TRY(const auto record, reader->next());
       if (!record) return core::ok();
+      if (number == 0) input_.folders.check(input_.name, record->schema, intake_);
       origin_.schema = record->schema;
       FLEXI_TRY(advance(number + 1, add({.value = record->value}, record->defect, number, number + 1)));
     }

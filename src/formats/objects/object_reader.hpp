@@ -7,6 +7,7 @@
 
 #include "core/result.hpp"
 #include "core/source.hpp"
+#include "formats/partition_folders.hpp"
 #include "formats/read_options.hpp"
 
 namespace flexi::formats {
@@ -15,6 +16,7 @@ namespace flexi::formats {
 struct ObjectInput {
   std::string_view name;       ///< for errors and origin(); its extension decides `format=auto`
   std::string_view partition;  ///< core::Origin::partition
+  PartitionFolders& folders;
   /// The records before it are skipped, and it advances as records are added. It counts a text's bytes, or a binary format's records.
   std::uint64_t position = 0;
   /// @return valid until the next call; empty at the end

@@ -17,6 +17,7 @@
 #include "formats/objects/object_layout.hpp"
 #include "formats/objects/object_store.hpp"
 #include "formats/objects/record_spool.hpp"
+#include "formats/objects/type_drift.hpp"
 
 namespace flexi::formats {
 
@@ -102,8 +103,9 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     auto& content = contents_[sealed_];
     if (content.is_spooled) {
       FLEXI_TRY(content.records, encode_spooled(sealed_, reject));
-      content.close();
     }
+    if (content.records > 0) warn_of_types(content, manifest_.objects[sealed_].name.key);
+    if (content.is_spooled) content.close();
     if (content.records > 0 && !content.preferred_key.empty()) {
       FLEXI_TRY(claim(content.preferred_key, manifest_.objects[sealed_].name));
     }
@@ -158,13 +160,19 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     return by_schema[std::string(schema)] = static_cast<Index>(contents_.size() - 1);
   }
 
+  void warn_of_types(const Content& content, const std::string& key) {
+    const auto folder = key.substr(0, key.rfind('/') + 1);
+    const auto warning = drift_.check(content.preferred_key.empty() ? folder : content.preferred_key, !layout_.names_object(), content.writer->columns());
+    if (!warning.empty() && warn_) warn_(warning);
+  }
+
   Result<void> claim(const std::string& key, ObjectName& name) {
     ObjectName preferred{.key = key, .token = random_token()};
     const bool is_planned = std::ranges::any_of(manifest_.objects, [&key](auto& object) { return object.name.key == key; });
     FLEXI_TRY(const auto found, is_planned ? Result<Found>(Found::foreign) : store_->find(preferred));
     if (found == Found::nothing) name = std::move(preferred);
-    else if (const auto warn = std::exchange(warn_, {}))
-      warn(key + (found == Found::unknown ? " may exist" : " exists") + " and is never replaced, so further messages get names such as " + name.key);
+    else if (warn_ && !std::exchange(has_warned_of_name_, true))
+      warn_(key + (found == Found::unknown ? " may exist" : " exists") + " and is never replaced, so further messages get names such as " + name.key);
     return core::ok();
   }
 
@@ -222,6 +230,8 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   const std::unique_ptr<ObjectStore> store_;
   const ObjectLayout layout_;
   Warn warn_;
+  bool has_warned_of_name_ = false;
+  TypeDrift drift_;
   std::atomic<std::uint64_t> escaped_cells_ = 0;
 
   // The current range.

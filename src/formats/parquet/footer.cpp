@@ -12,6 +12,7 @@
 #include "formats/parquet/column_type.hpp"
 #include "formats/parquet/vector_reader.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/base64.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -69,6 +70,17 @@ class SchemaWalk {
   std::size_t elements_ = 0;
 };
 
+core::Result<std::string> read_arrow_schema(Session& session) {
+  const auto found = session.execute("SELECT value FROM parquet_kv_metadata(" + session.file() + ") WHERE key = 'ARROW:schema' AND value IS NOT NULL");
+  if (!found) return unreadable(found.error());
+  FLEXI_TRY(auto* chunk, session.fetch());
+  if (!chunk || duck::data_chunk_get_size(chunk) == 0) return std::string();
+  const ColumnType bytes{.kind = Kind::bytes};
+  VectorReader value(bytes);
+  value.attach(duck::data_chunk_get_vector(chunk, 0));
+  return runtime::base64_decode_any(value.text(0)).value_or("");
+}
+
 }  // namespace
 
 core::Error unreadable(const core::Error& error) {
@@ -79,13 +91,14 @@ core::Error unreadable(const core::Error& error) {
 
 core::Result<Footer> Footer::read(int fd, Session& session) {
   FLEXI_TRY(check_frame(fd));
+  Footer footer;
+  FLEXI_TRY(footer.arrow_schema, read_arrow_schema(session));
   const auto listed = session.execute("SELECT coalesce(name, ''), coalesce(type, ''), coalesce(num_children, 0)::BIGINT, coalesce(precision, 0)::BIGINT, "
                                       "(SELECT coalesce(max(num_rows), 0)::BIGINT FROM parquet_file_metadata(" +
                                       session.file() + ")) FROM parquet_schema(" + session.file() + ") ORDER BY column_id");
   if (!listed) return unreadable(listed.error());
   const ColumnType text{.kind = Kind::text}, integer{.kind = Kind::int64};
   VectorReader name(text), type(text), children(integer), precision(integer), row_count(integer);
-  Footer footer;
   for (SchemaWalk walk(footer);;) {
     FLEXI_TRY(auto* chunk, session.fetch());
     if (!chunk) return footer;

@@ -15,6 +15,7 @@ struct Footer {
   std::vector<std::string> columns{};  ///< DuckDB renames some
   std::uint64_t rows = 0;
   bool has_int96 = false;
+  std::string arrow_schema{};  ///< for scale_durations()
 
   /// @return invalid_argument, also if DuckDB would round a value or rename a nested field
   static core::Result<Footer> read(int fd, Session& session);

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The first line is the option `types`, and each further line a record. Each accepted value must fit its column's final type. DuckDB is not loaded.
+// What follows the first line is also read as an Arrow schema and as a page header.
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>
 #include <vector>
 
+#include "formats/parquet/arrow_schema.hpp"
 #include "formats/parquet/conversion.hpp"
+#include "formats/parquet/page_checksums.hpp"
 #include "formats/parquet/table_layout.hpp"
 #include "runtime/text/json.hpp"
 
@@ -13,6 +16,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace flexi::formats::parquet;
   std::string_view input(reinterpret_cast<const char*>(data), size);
   const auto fixed = parse_fields(input.substr(0, input.find('\n'))).value_or(std::vector<ColumnType>());
+  auto scaled = fixed;
+  scale_durations(scaled, input.substr(input.find('\n') + 1));
+  PageHeader::parse(input.substr(input.find('\n') + 1));
   TableLayout layout;
   layout.fix_types(fixed);
   RowSpool spool;

@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "formats/parquet/arrow_schema.hpp"
 #include "formats/parquet/footer.hpp"
+#include "formats/parquet/page_checksums.hpp"
 #include "formats/parquet/parquet.hpp"
 #include "formats/parquet/session.hpp"
 #include "formats/parquet/vector_reader.hpp"
@@ -23,6 +25,7 @@ class ParquetReader final : public ContainerReader {
 
   core::Result<void> start(int fd) {
     FLEXI_TRY(footer_, Footer::read(fd, session_));
+    FLEXI_TRY(verify_page_checksums(fd, session_));
     FLEXI_TRY(session_.execute("SET streaming_buffer_size = '1MiB'; SET enable_geoparquet_conversion = false; SET read_ahead_depth = 0"));
     const auto rows = session_.stream("FROM read_parquet(" + session_.file() + ", int96_as = 'struct')");
     if (!rows) return unreadable(rows.error());
@@ -31,9 +34,10 @@ class ParquetReader final : public ContainerReader {
       auto type = column_type_of(duck::Owned<duck::Type>(duck::column_logical_type(rows.value(), types_.size())), footer_.has_int96);
       if (!type) return core::invalid_argument("the column \"" + name + "\" has a type that is not supported, such as VARIANT: export it as JSON or text");
       type->name = name;
-      schema_.columns.push_back(type->to_column());
       types_.push_back(std::move(*type));
     }
+    scale_durations(types_, footer_.arrow_schema);
+    for (const auto& type : types_) schema_.columns.push_back(type.to_column());
     vectors_ = std::vector<VectorReader>(types_.begin(), types_.end());
     schema_text_ = schema_.str();
     return core::ok();

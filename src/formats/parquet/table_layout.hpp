@@ -31,6 +31,7 @@ class TableLayout {
   /// @param row is set to its fields, which are valid until the next call @return invalid_argument, and the record has no effect
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   std::vector<ColumnType> types() const;
+  bool is_inferred(std::size_t column) const { return !columns_[column].declared; }
 
  private:
   struct Column {

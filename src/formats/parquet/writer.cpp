@@ -28,6 +28,12 @@ class ParquetWriter final : public FileWriter {
     return core::ok();
   }
 
+  std::vector<FileColumn> columns() const override {
+    std::vector<FileColumn> all;
+    for (const auto& type : layout_.types()) all.push_back({.name = type.name, .type = type.str(), .is_inferred = layout_.is_inferred(all.size())});
+    return all;
+  }
+
   core::Result<void> add(const FileRecord& record) override {
     FLEXI_TRY(layout_.add(record, row_));
     has_rows_ = true;
