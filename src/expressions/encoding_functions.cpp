@@ -2,12 +2,10 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include <cctype>
-#include <charconv>
-
 #include "expressions/functions.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/hex.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::expressions {
 
@@ -38,28 +36,12 @@ core::Result<Value> decode_base64(const Call& call) {
   return call.string(*bytes);
 }
 
-/// Source: RFC 3986 section 2.3
-core::Result<Value> encode_url(const Call& call) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : call.text(0)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) || c == '-' || c == '.' || c == '_' || c == '~') encoded += c;
-    else encoded.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-  }
-  return call.string(encoded);
-}
+core::Result<Value> encode_url(const Call& call) { return call.string(runtime::percent_encode(call.text(0))); }
 
 core::Result<Value> decode_url(const Call& call) {
   const auto text = call.text(0);
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); i += text[i] == '%' ? 3 : 1) {
-    auto byte = static_cast<std::uint8_t>(text[i]);
-    if (text[i] == '%' && (i + 3 > text.size() || std::from_chars(&text[i + 1], &text[i] + 3, byte, 16).ptr != &text[i] + 3))
-      return core::invalid_argument(excerpt(text) + " has a % without two hexadecimal digits");
-    decoded += static_cast<char>(byte);
-  }
-  return call.string(decoded);
+  if (runtime::has_broken_escape(text)) return core::invalid_argument(excerpt(text) + " has a % without two hexadecimal digits");
+  return call.string(runtime::percent_decode(text));
 }
 
 constexpr Function kEncodings[] = {

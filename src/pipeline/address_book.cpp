@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/checkpoint_lineage.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::pipeline {
 
@@ -14,9 +15,8 @@ constexpr const char* kAddressKind = "address";
 
 /// The kind, and what follows the hosts.
 std::pair<std::string_view, std::string_view> without_hosts(std::string_view address) {
-  const auto kind = address.substr(0, address.find(':'));
-  const auto rest = address.substr(kind.size());
-  return {kind, rest.starts_with("://") ? rest.substr(std::min(rest.find('/', 3), rest.size())) : rest};
+  const auto parts = runtime::split_url(address);
+  return {parts.scheme, parts.target};
 }
 
 }  // namespace

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/server_slots.hpp"
 
+#include "runtime/url/url_parts.hpp"
+
 namespace flexi::pipeline {
 
 namespace {
 
 /// "postgres://db:5432" of "postgres://db:5432/shop/orders".
 std::string_view server_of(std::string_view address) {
-  const auto scheme_end = address.find("://");
-  if (scheme_end == address.npos) return {};
-  const auto end = address.find_first_of("/?", scheme_end + 3);
-  return end == scheme_end + 3 ? "" : address.substr(0, end);
+  const auto parts = runtime::split_url(address);
+  return parts.authority.empty() ? "" : parts.origin;
 }
 
 }  // namespace

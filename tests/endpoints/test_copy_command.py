@@ -131,6 +131,7 @@ def test_connectors_describe_themselves():
     for connector in others:
         role = "destination" if connector["name"] in ("log", "mail", "opensearch") else "source"
         assert len(connector[role]) > 1, connector["name"]
+        assert connector["order"] and all(f"as_{side}" in connector for side in ("source", "destination") if side in connector), connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"
 

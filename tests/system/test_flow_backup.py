@@ -3,6 +3,7 @@
 
 import contextlib
 import shutil
+import socket
 import sqlite3
 
 import pytest
@@ -64,3 +65,33 @@ def test_a_destination_that_has_moved_on_neither_skips_nor_repeats(saved, tmp_pa
     restore(saved, "--queued", "keep")
     append(tmp_path / "in", numbered(6, 8))
     expect_lines(tmp_path / "later/out", numbered(0, 8))
+
+
+def test_restore_says_what_each_source_will_do(serve, tmp_path):  # noqa: F811
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        host = f"127.0.0.1:{closed.getsockname()[1]}"
+        resumes, tracked = "resumes at the position in the backup", "its server tracks the position"
+        expected = {
+            "file:100%25?follow=yes": resumes,
+            "file:/dev/null": "has no position",
+            "cron:0 7 1 1 *": "may repeat the last scheduled time",
+            f"events://{host}": resumes,
+            f"http://{host}/orders?changes=a#every=1h": resumes,
+            f"s3://id:secret@lake/in/?endpoint=http://{host}": resumes,
+            f"postgres://{host}/shop/orders": resumes,
+            f"postgresql://{host}/shop?changes=orders": "stops if its replication slot has advanced",
+            f"mysql://{host}/shop/orders": resumes,
+            f"mysql://{host}/shop?changes=orders": "reads the changes since the backup again if the binary log",
+            f"mongodb://{host}/shop/orders": "reads the changes since the backup again if the oplog",
+            "sqlite:shop.db?table=orders&cursor=id": resumes,
+            "sqlite:shop.db?changes=orders": "reads the rows appended since the backup again",
+            f"amqp://{host}?queue=orders": "a queue does not repeat",
+            **{f"{scheme}://{host}/orders": tracked for scheme in ("kafka", "nats", "redis", "mqtt")},
+            **{f"{scheme}://127.0.0.1:0": "has no position" for scheme in ("syslog", "otlp")},
+        }
+        server = serve(action(sources=[{"name": f"s{number}", "url": url} for number, url in enumerate(expected)], to=["file:out"]))
+        assert run_cli("backup", tmp_path / "saved.db", "--data-dir", server.data_dir).returncode == 0
+        server.kill()
+    report = run_cli("restore", tmp_path / "saved.db", "--queued", "keep", "--data-dir", tmp_path / "new").stderr
+    assert [url for number, (url, text) in enumerate(expected.items()) if f"source orders@s{number}: {text}" not in report] == [], report

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/backup/journal_restore.hpp"
 
+#include "apps/flows/endpoints.hpp"
 #include "pipeline/pipeline.hpp"
+#include "runtime/url/query.hpp"
+#include "runtime/url/url_parts.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
 namespace flexi::apps {
@@ -11,10 +14,22 @@ using drivers::sqlite::Connection;
 
 namespace {
 
-const char* source_consequence(std::string_view kind) {
-  if (kind == "file" || kind == "postgres" || kind == "mysql" || kind == "cron" || kind == "events")
-    return "resumes at the position in the backup, so later messages may be read again";
-  return "its server tracks the position, so messages acknowledged since the backup are not read again";
+/// Endpoint::parse() would expand and decode it a second time.
+drivers::Endpoint split_canonical_address(std::string_view address) {
+  auto parts = runtime::split_url(address);
+  drivers::Endpoint endpoint{.scheme = std::string(parts.scheme), .path = std::string(parts.path)};
+  while (const auto option = runtime::take_parameter(parts.query)) endpoint.options.emplace_back(option->name, option->value);
+  return endpoint;
+}
+
+std::string_view source_consequence(const core::EndpointIdentity& identity) {
+  using Position = connectors::Connector::Position;
+  const auto from = split_canonical_address(identity.base);
+  const auto* connector = connector_of(from);
+  if (!connector) return "is not supported by this version";
+  if (connector->after_restore) return connector->after_restore(from);
+  if (connector->position == Position::none || connector->reads_pipe(from)) return connectors::kCannotReadAgain;
+  return connector->position == Position::checkpoint ? connectors::kResumesAtBackup : connectors::kResumesAtServer;
 }
 
 }  // namespace
@@ -39,7 +54,7 @@ Result<void> dead_letter_journal(drivers::sqlite::Database& database, const std:
 std::string restore_warnings(const core::Journal::Snapshot& journal) {
   std::string lines;
   for (auto& source : journal.sources)
-    if (!source.retired) lines += "  source " + source.identity.label + ": " + source_consequence(source.identity.kind) + "\n";
+    if (!source.retired) lines += "  source " + source.identity.label + ": " + std::string(source_consequence(source.identity)) + "\n";
   for (auto& cursor : journal.cursors)
     if (!cursor.parked) lines += "  destination " + cursor.identity.label + ": may be sent messages that it already has\n";
   return lines.empty() ? lines : "These sources and destinations may have moved on since the backup was made:\n" + lines;

@@ -41,7 +41,10 @@ std::vector<ConnectorRole> roles_of(const Connector& connector) {
                                       .doc =
                                           "In a cluster, all (the default): every process reads a share; one: a single process reads, which keeps the order"});
   }
-  if (connector.destination) roles.push_back({"destination"}), (void)connector.destination(endpoint);
+  if (connector.destination) {
+    roles.push_back({"destination"});
+    (void)connector.destination(endpoint);
+  }
   for (auto& role : roles)
     if (connector.placement == Connector::Placement::host)
       role.options.push_back({.key = "shared", .doc = "In a cluster, yes: all hosts have this same address, so any one process may use it"});
@@ -59,9 +62,20 @@ std::string copy_support(const Connector& connector) {
          (connector.position == Connector::Position::none ? "." : ", --restart.");
 }
 
+/// By role. A webhook has one, although it is not its connector's destination.
+std::vector<std::pair<std::string, connectors::Guarantee>> guarantees_of(const Connector& connector) {
+  std::vector<std::pair<std::string, connectors::Guarantee>> all{{"source", connector.as_source}, {"destination", connector.as_destination}};
+  std::erase_if(all, [](auto& role) { return role.second.delivery.empty(); });
+  return all;
+}
+
 void print_connector(const Connector& connector) {
-  std::cout << connector.schemes.front() << ": " << connector.summary << "\n\n  " << connector.example << "\n\nGuarantees: " << connector.guarantees << "\n"
-            << copy_support(connector) << "\n";
+  std::cout << connector.schemes.front() << ": " << connector.summary << "\n\n  " << connector.example << "\n\nOrder: " << connector.order << "\n";
+  for (const auto& [role, guarantee] : guarantees_of(connector)) {
+    std::cout << "Guarantees as a " << role << ": " << guarantee.delivery << "\n";
+    for (const auto condition : guarantee.conditions) std::cout << "  - " << condition << "\n";
+  }
+  std::cout << copy_support(connector) << "\n";
   for (const auto& [role, options] : roles_of(connector)) {
     std::cout << "\nOptions as a " << role << ":\n";
     for (const auto& option : options)
@@ -73,7 +87,8 @@ void print_connector(const Connector& connector) {
 void print_connector_page(const Connector& connector) {
   std::cout << "\n## " << connector.schemes.front() << "\n\n"
             << connector.summary << ": `" << connector.example << "`\n\n"
-            << connector.guarantees << " " << copy_support(connector) << "\n";
+            << "See its [guarantees](connector-guarantees.md#" << connector.schemes.front() << ")." << (connector.source ? " " : "") << copy_support(connector)
+            << "\n";
   for (const auto& [role, options] : roles_of(connector)) {
     std::cout << "\n| " << role << " option | default | meaning |\n|---|---|---|\n";
     for (const auto& option : options)
@@ -83,7 +98,14 @@ void print_connector_page(const Connector& connector) {
 
 void add_connector_json(runtime::JsonWriter& json, const Connector& connector) {
   json.begin_object().field("name", connector.schemes.front()).field("summary", connector.summary).field("example", connector.example);
-  json.field("guarantees", connector.guarantees).field("peek", connector.can_peek);
+  auto summary = "Order: " + std::string(connector.order) + ".";
+  for (const auto& [role, guarantee] : guarantees_of(connector)) {
+    summary.append(" As a ").append(role).append(": ").append(guarantee.delivery).append(".");
+    json.key("as_" + role).begin_object().field("delivery", guarantee.delivery).key("conditions").begin_array();
+    for (const auto condition : guarantee.conditions) json.value(condition);
+    json.end_array().end_object();
+  }
+  json.field("order", connector.order).field("guarantees", summary).field("peek", connector.can_peek);
   for (const auto& [role, options] : roles_of(connector)) {
     json.key(role).begin_array();
     for (const auto& option : options) json.begin_object().field("option", option.key).field("default", option.value).field("meaning", option.doc).end_object();

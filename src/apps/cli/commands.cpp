@@ -9,6 +9,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/net/tls.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps::cli {
 
@@ -25,7 +26,7 @@ HttpTls tls_of(const runtime::net::TlsOptions& options, bool here) {
 }
 
 std::string comparable_url(std::string url) {
-  if (url.ends_with(']') || url.find(':') == url.rfind(':')) url += url.starts_with("https:") ? ":443" : ":80";
+  if (!runtime::split_host_port(runtime::split_url(url).hosts).port) url += url.starts_with("https:") ? ":443" : ":80";
   constexpr std::string_view kLocalhost = "://localhost:";
   if (const auto at = url.find(kLocalhost); at != url.npos) url.replace(at, kLocalhost.size(), "://127.0.0.1:");
   return url;

@@ -10,7 +10,7 @@
 
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/http_call.hpp"
-#include "transports/http/routes.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps::cli {
 
@@ -57,6 +57,6 @@ const boost::json::array& list(const boost::json::object& object, const char* ke
 std::string text(const boost::json::object& object, const char* key);
 /// Data of others on a terminal: control characters could drive it.
 std::string printable(std::string_view data);
-using transports::http::percent_encode;
+using runtime::percent_encode;
 
 }  // namespace flexi::apps::cli

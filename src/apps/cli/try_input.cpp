@@ -15,6 +15,8 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/origin_names.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/query.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps::cli {
 
@@ -76,7 +78,7 @@ class SampleCollector {
 std::string format_options(const std::string& url) {
   std::string query;
   for (const auto endpoint = drivers::Endpoint::parse(url); const auto& [name, value] : endpoint.value().options)
-    if (name != "follow" && name != "start" && name != "shared") query += (query.empty() ? "?" : "&") + name + "=" + percent_encode(value);
+    if (name != "follow" && name != "start" && name != "shared") runtime::append_parameter(query, name, value);
   return query;
 }
 
@@ -102,7 +104,7 @@ core::Result<void> read_sample(const TryInput& input, const services::broker::Cu
   if (!is_large && (input.is_whole || !has_records)) return collector.add({.value = whole}, {.file = is_file ? std::string_view(input.file) : ""});
   if (!is_file) return collector.read_text(text, has_source && !is_json ? std::filesystem::path(*file_path_of(source->url)).extension().string() : "", options);
   const auto address = address_of_argument(input.file);
-  return collector.read(address.substr(0, address.find('?')) + options);
+  return collector.read(std::string(runtime::without_query(address)) + options);
 }
 
 }  // namespace

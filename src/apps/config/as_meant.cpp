@@ -5,6 +5,7 @@
 
 #include "apps/config/source_paths.hpp"
 #include "apps/flows/endpoint_settings.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {
 
@@ -17,7 +18,7 @@ void complete(std::string& listen, const std::string& usual) {
   const auto port = usual.rfind(':');
   if (listen.empty() || port == usual.npos) return;
   if (is_number(listen)) listen.insert(0, usual, 0, port + 1);
-  else if (listen.find(':', listen.starts_with('[') ? std::min(listen.find(']'), listen.size()) : 0) == listen.npos) listen.append(usual, port);
+  else if (!runtime::split_host_port(listen).port) listen.append(usual, port);
 }
 
 }  // namespace

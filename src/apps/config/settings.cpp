@@ -10,6 +10,7 @@
 #include "apps/config/access_settings.hpp"
 #include "apps/config/as_meant.hpp"
 #include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/step_settings.hpp"
 #include "apps/server/alerting.hpp"
 #include "apps/server/all_transports.hpp"
 #include "apps/server/services.hpp"
@@ -17,10 +18,10 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/text/text_file.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/url_login.hpp"
+#include "runtime/url/url_parts.hpp"
 #include "services/broker/destination_options.hpp"
 #include "transports/http/hooks.hpp"
-#include "apps/flows/step_settings.hpp"
 
 namespace flexi::apps {
 
@@ -302,7 +303,7 @@ bool Settings::listens_on_loopback() const {
   bool all = true;
   each_transport([&all](auto& transport) {
     const auto& listen = transport.listen();
-    all = all && (listen.empty() || is_loopback_host(listen.substr(0, listen.rfind(':'))));
+    all = all && (listen.empty() || is_loopback_host(runtime::split_host_port(listen).host));
   });
   return all;
 }
@@ -340,8 +341,8 @@ std::vector<core::Via> Settings::listening() const {
 
 std::string Settings::local_url() const {
   std::string listen = http.listen;
-  const auto colon = listen.rfind(':');
-  if (colon == listen.npos || colon + 1 == listen.size() || listen.substr(colon) == ":0") listen = traits_of(role).http;
+  const auto port = runtime::split_host_port(listen).port.value_or("");
+  if (port.empty() || port == "0") listen = traits_of(role).http;
   // "Every address" is for listening; it is reached on loopback.
   if (listen.starts_with("0.0.0.0:")) listen.replace(0, 7, "127.0.0.1");
   if (listen.starts_with("[::]:")) listen.replace(0, 4, "[::1]");

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "apps/copy/copy_addresses.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {
 
@@ -13,13 +14,13 @@ namespace {
 
 /// A list in a variable is split at every comma, so an entry may be the rest of the one before it: a host, or part of a name or an option.
 bool continues_address(const std::string& previous, const std::string& text) {
-  const auto path = text.substr(0, text.find('?'));
+  const auto path = runtime::without_query(text);
   constexpr std::string_view kPathStarts[] = {"/", "./", "../", "~/"};
   if (std::ranges::any_of(kPathStarts, [&path](auto start) { return path.starts_with(start); })) return false;
   const bool has_options = previous.find('?') != previous.npos;
   if (!has_options) {
     if (previous.find(':') == previous.npos) return false;
-    if (const auto hosts = previous.find("://"); hosts != previous.npos && previous.find('/', hosts + 3) == previous.npos) return true;
+    if (const auto parts = runtime::split_url(previous); parts.has_authority && parts.path.empty()) return true;
     if (previous.starts_with("file:") && previous.find('.') == previous.npos) return true;
   }
   if (path.ends_with(".log")) return has_options && previous.find("://") != previous.npos;  // as in changes=orders,audit.log

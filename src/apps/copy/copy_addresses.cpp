@@ -14,6 +14,8 @@
 #include "connectors/file/open_file.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {
 
@@ -24,12 +26,6 @@ using drivers::Endpoint;
 namespace {
 
 bool path_exists(const std::string& path) { return connectors::file::status_of(path).has_value(); }
-
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c == '%' ? "%25" : c == '?' ? "%3F" : c == '&' ? "%26" : std::string(1, c);
-  return out;
-}
 
 std::optional<std::string> option_of(const Endpoint& endpoint, std::string_view name) {
   for (const auto& [option, value] : endpoint.options)
@@ -70,8 +66,7 @@ std::string plain_address_of(const std::string& text) {
   const bool has_format = options.find("&format=") != options.npos;
   const auto* database = has_format ? nullptr : connector_claiming(path);
   if (!has_format && !database) options.insert(0, "&format=auto");
-  auto address = std::string(database ? database->schemes.front() : "file") + ":";
-  for (const char c : path) address += c == '&' ? "&" : percent_encoded({&c, 1});
+  auto address = std::string(database ? database->schemes.front() : "file") + ":" + runtime::percent_encode_only(path, "%?");
   return options.empty() ? address : address + "?" + options.substr(1);
 }
 
@@ -96,7 +91,7 @@ Result<void> check_files(const CopyRequest& request, const CopyAddresses& addres
     FLEXI_TRY(const auto templated, AddressTemplate::of(entry.url));
     if (!path && !file_path_of(sample_address(entry.url))) continue;
     if (!request.rejects.empty() && (path ? connectors::file::real_path(*path) == connectors::file::real_path(request.rejects)
-                                          : templated->is_read_by("file:" + percent_encoded(request.rejects))))
+                                          : templated->is_read_by("file:" + runtime::percent_encode_only(request.rejects, "%?"))))
       return core::invalid_argument("--rejects names a destination, which it would overwrite");
     FLEXI_TRY(const auto destination, check_destination(entry.url));
     if (const auto writable = destination->probe(); !writable && !addresses.follows) return writable.error();
@@ -164,13 +159,13 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   if (std::ranges::any_of(action.to, [](auto& entry) { return is_own_service(entry.url); }))
     return core::invalid_argument("action:, log: and mail: are a server's own services: name them in the `to` of one of its actions (docs/guides/flows.md)");
   const auto& connector = *connector_of(source);
-  const bool is_pipe = source.scheme == "file" && !file_path_of(addresses.from());
+  const bool is_pipe = connector.reads_pipe(source);
   addresses.source_path = file_path_of(addresses.from());
-  addresses.reads_stdin = source.scheme == "file" && source.path == "-";
+  addresses.reads_stdin = is_pipe && source.path == "-";
   addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
   addresses.writes_stdout = std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
   addresses.has_reader_group = connector.position == Connector::Position::reader_group;
-  addresses.is_finite = source.scheme == "file" || (option_of(source, "follow") && !addresses.follows) || (connector.is_finite && connector.is_finite(source));
+  addresses.is_finite = (option_of(source, "follow") && !addresses.follows) || (connector.is_finite && connector.is_finite(source));
   addresses.can_restart = !is_pipe && (connector.position == Connector::Position::checkpoint || (addresses.has_reader_group && !option_of(source, "group")));
   if (request.peek && (!connector.can_peek || (is_pipe && !addresses.reads_stdin)))
     return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a few messages, use --limit without --peek");
@@ -186,10 +181,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
 
 services::broker::CustomActionOptions CopyAddresses::identifying_action() const {
   auto identifying = action;
-  if (is_mirror) {
-    const auto address = canonical_address(from());
-    identifying.from.front().url = address.substr(0, address.find('?'));
-  }
+  if (is_mirror) identifying.from.front().url = runtime::without_query(canonical_address(from()));
   return identifying;
 }
 

@@ -2,12 +2,13 @@
 #include "apps/flows/address_template.hpp"
 
 #include <algorithm>
-#include <cctype>
 
 #include "apps/flows/endpoints.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {
 
@@ -25,20 +26,11 @@ constexpr std::size_t kMaxTemplateValueBytes = 255;
 /// Some servers and proxies decode a slash before they resolve "..", so encoding these would not be enough.
 constexpr TemplateSupport kWebhookTemplates{.part = "path", .forbidden = "/\\", .forbidden_first = ".", .max_target_bytes = 4096};
 
-std::string_view path_and_query_of(std::string_view url) { return url.substr(std::min(url.find_first_of("/?", url.find("://") + 3), url.size())); }
-
-/// Removes the first segment of a path, with its leading slash.
-std::string_view take_segment(std::string_view& path) {
-  const auto segment = path.substr(0, path.find_first_of("/?", 1));
-  path.remove_prefix(segment.size());
-  return segment;
-}
-
 Result<std::string> shown_webhook_path(const MaskedTemplate& masked, const Endpoint& endpoint) {
   FLEXI_TRY(const auto url, runtime::expand_address(masked.text));
   std::string shown;
-  for (auto path = path_and_query_of(url); path.starts_with('/');) {
-    const std::string segment(take_segment(path));
+  for (auto path = runtime::split_url(url).target; path.starts_with('/');) {
+    const std::string segment(runtime::take_segment(path));
     shown += masked.unmask(segment) != segment || endpoint.name.find(segment) != std::string::npos ? segment : kSecretSegment;
   }
   return shown;
@@ -59,13 +51,10 @@ Result<void> check_template_value(const TemplateSupport& support, std::string_vi
 
 /// @param separator the text up to the next expression; empty after the last
 Result<void> append_template_value(const TemplateSupport* support, const std::string& separator, std::string_view value, std::string& out) {
-  constexpr std::string_view kUnreserved = "-._~", kDigits = "0123456789ABCDEF";
   FLEXI_TRY(check_template_value(*support, value));
   const auto begin = out.size();
-  for (const unsigned char c : value) {
-    if (support != &kWebhookTemplates || std::isalnum(c) || kUnreserved.find(static_cast<char>(c)) != kUnreserved.npos) out += static_cast<char>(c);
-    else out.append({'%', kDigits[c >> 4], kDigits[c & 15]});
-  }
+  if (support == &kWebhookTemplates) out += runtime::percent_encode(value);
+  else out += value;
   if (separator.empty() || (out + separator).find(separator, begin) == out.size()) return core::ok();
   return core::invalid_argument("could be confused with other values, because \"" + separator +
                                 "\" also separates it from the next one: choose another separator, or join them in one expression with ||");
@@ -180,10 +169,10 @@ Result<void> refuse_template(std::string_view url) {
 }
 
 std::string webhook_request_target(std::string_view url, std::string_view target) {
-  auto configured = path_and_query_of(url);
+  auto configured = runtime::split_url(url).target;
   std::string result;
   while (!target.empty()) {
-    const auto rendered = take_segment(target), fixed = take_segment(configured);
+    const auto rendered = runtime::take_segment(target), fixed = runtime::take_segment(configured);
     result += rendered == kSecretSegment ? fixed : rendered;
   }
   return result.append(configured);

@@ -25,7 +25,8 @@ const connectors::Connector kActionConnector{
     .destination = check_action_address,
     .summary = "Another action of this server",
     .example = "action:orders",
-    .guarantees = "Order is kept. Each message is passed on once, under a new id."};
+    .order = "kept",
+    .as_destination = {.delivery = "once, under a new id"}};
 
 std::string chained_action(const std::string& url) {
   const auto endpoint = drivers::Endpoint::parse(url);

@@ -15,6 +15,7 @@
 #include "runtime/text/hex.hpp"
 #include "runtime/text/murmur.hpp"
 #include "runtime/text/text_file.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps {
 
@@ -25,21 +26,11 @@ namespace {
 
 constexpr std::size_t kQueryDigestDigits = 16, kSuffixDigits = 8;
 
-constexpr std::pair<std::string_view, std::uint16_t> kConnectorPorts[] = {
-    {"amqp", 5672},     {"amqps", 5671}, {"kafka", 9092},    {"kafkas", 9092},     {"mqtt", 1883},    {"mqtts", 8883},
-    {"nats", 4222},     {"natss", 4222}, {"postgres", 5432}, {"postgresql", 5432}, {"redis", 6379},   {"rediss", 6379},
-    {"mongodb", 27017}, {"otlp", 4318},  {"otlps", 4318},    {"syslog", 514},      {"syslogs", 6514}, {"mysql", 3306}};
-constexpr std::uint16_t kOpenSearchPort = 9200;
-
-/// An option that selects other data, or gives a checkpoint another meaning.
-struct Selector {
-  std::string_view kind, option, default_value;
-};
-constexpr Selector kSelectors[] = {
-    {"amqp", "exchange", ""},    {"amqp", "key", ""},        {"amqp", "queue", ""},     {"cron", "zone", ""},         {"postgres", "cursor", "id"},
-    {"postgres", "changes", ""}, {"redis", "database", "0"}, {"mail", "to", ""},        {"mail", "template", ""},     {"syslog", "protocol", ""},
-    {"mongodb", "changes", ""},  {"sqlite", "table", ""},    {"sqlite", "query", ""},   {"sqlite", "cursor", "none"}, {"sqlite", "changes", ""},
-    {"postgres", "query", ""},   {"mysql", "query", ""},     {"mysql", "cursor", "id"}, {"mysql", "changes", ""},     {"s3", "endpoint", ""}};
+const connectors::Addressing& addressing_of(const Endpoint& endpoint) {
+  static const connectors::Addressing kOfServices;
+  const auto* connector = connector_of(endpoint);
+  return connector ? connector->addressing : kOfServices;
+}
 
 /// Cryptographic, because the text may contain a token.
 std::string digest_prefix(std::string_view text, std::size_t digits) {
@@ -56,9 +47,7 @@ std::string endpoint_kind(const Endpoint& endpoint) {
 
 /// 0: the scheme has no server.
 std::uint16_t scheme_port(const Endpoint& endpoint) {
-  if (endpoint_kind(endpoint) == "opensearch") return kOpenSearchPort;
-  for (auto& [scheme, port] : kConnectorPorts)
-    if (scheme == endpoint.scheme) return port;
+  if (const auto* connector = connector_of(endpoint); connector && connector->default_port(endpoint) != 0) return connector->default_port(endpoint);
   const auto scheme = core::scheme_of(endpoint.scheme + "://");
   return scheme ? scheme->port : 0;
 }
@@ -77,28 +66,27 @@ std::string canonical_hosts(const Endpoint& endpoint) {
 }
 
 /// Symbolic links are not resolved: the identity must not depend on whether the file exists.
-std::string canonical_path(const Endpoint& endpoint, std::string_view kind) {
-  if (kind == "amqp" && endpoint.path == "/") return {};  // the default virtual host
-  if ((kind != "file" && kind != "sqlite") || endpoint.path == "-") return endpoint.path;
+std::string canonical_path(const Endpoint& endpoint) {
+  const auto& addressing = addressing_of(endpoint);
+  if (endpoint.path == addressing.default_path && !addressing.path_is_file) return {};
+  if (!addressing.path_is_file || endpoint.path == "-") return endpoint.path;
   std::error_code failed;
   const runtime::MaskedTemplate masked(endpoint.path);
   const auto path = std::filesystem::absolute(runtime::expand_home(masked.text), failed);
   return failed ? endpoint.path : masked.unmask(path.lexically_normal().string());
 }
 
-std::string selecting_options(const Endpoint& endpoint, std::string_view kind) {
+std::string selecting_options(const Endpoint& endpoint) {
+  const auto& addressing = addressing_of(endpoint);
   std::string text;
-  for (auto& selector : kSelectors) {
-    if (selector.kind != kind) continue;
+  for (auto& selector : addressing.selectors) {
     auto value = selector.default_value;
     for (auto& [option, given] : endpoint.options)
       if (option == selector.option && !given.empty()) value = given;
     if (value != selector.default_value) text.append(text.empty() ? "?" : "&").append(selector.option).append("=").append(value);
   }
-  // Of the session settings in libpq's `options`, only this one selects other tables.
-  const auto settings = kind == "postgres" ? endpoint.option("options") : "";
-  if (const auto at = settings.rfind("search_path="); at != settings.npos)
-    text.append(text.empty() ? "?" : "&").append(settings, at, settings.find(" -", at) - at);
+  const auto nested = addressing.nested_selector ? addressing.nested_selector(endpoint) : "";
+  if (!nested.empty()) text.append(text.empty() ? "?" : "&").append(nested);
   return text;
 }
 
@@ -117,14 +105,8 @@ std::string query_digest(const Endpoint& endpoint) {
 /// A label is also a RabbitMQ binding key, where '*' and '#' are wildcards, and part of a queue name, whose length is limited.
 std::string make_label(std::string_view action, std::string_view display) {
   constexpr std::size_t kMaxBytes = 180;
-  auto label = std::string(action) + "@";
   const runtime::MaskedTemplate masked(display);
-  for (char c : masked.text) {
-    if (c == '*') label += "%2A";
-    else if (c == '#') label += "%23";
-    else label += c;
-  }
-  label = masked.unmask(std::move(label));
+  auto label = std::string(action) + "@" + masked.unmask(runtime::percent_encode_only(masked.text, "*#"));
   if (label.size() <= kMaxBytes) return label;
   return label.substr(0, kMaxBytes - 20) + "~" + std::to_string(runtime::name_hash(label) % 1'000'000'000);
 }
@@ -135,7 +117,7 @@ EndpointIdentity identity_of_url(const std::string& url) {
   if (!parsed) return {.address = url, .base = url, .display = url, .plain_display = url};
   const auto& endpoint = parsed.value();
   const auto kind = endpoint_kind(endpoint);
-  const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint, kind) + selecting_options(endpoint, kind);
+  const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint) + selecting_options(endpoint);
   const auto query = query_digest(endpoint);
   return {.kind = kind, .address = query.empty() ? base : base + "?" + query, .base = base, .display = endpoint.name, .plain_display = endpoint.plain_name};
 }
@@ -166,8 +148,7 @@ std::vector<EndpointIdentity> identities_of(std::string_view action, const std::
 std::string canonical_address(const std::string& url) { return identity_of_url(url).address; }
 
 bool is_same_server(const Endpoint& one, const Endpoint& other) {
-  const auto kind = endpoint_kind(one);
-  return kind == endpoint_kind(other) && canonical_hosts(one) == canonical_hosts(other) && selecting_options(one, kind) == selecting_options(other, kind);
+  return endpoint_kind(one) == endpoint_kind(other) && canonical_hosts(one) == canonical_hosts(other) && selecting_options(one) == selecting_options(other);
 }
 
 std::string delivery_name(std::string_view action, const std::string& url) { return make_label(action, identity_of_url(url).plain_display); }

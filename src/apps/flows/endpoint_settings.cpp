@@ -136,9 +136,10 @@ std::vector<std::string> sources_where(const services::broker::CustomActionOptio
 /// Rows of several tables would overwrite each other, and a truncate of one would remove all.
 bool mixes_tables(const services::broker::CustomActionOptions& action, const NamedAddress& entry) {
   const auto to = Endpoint::parse(entry.url).value();
-  const bool names_index = connector_of(to) && connector_of(to)->schemes.front() == "opensearch" && !to.path.empty() && !runtime::has_template(entry.url);
-  const bool names_table = is_database_file(to) ? !to.option("table").empty() : std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
-  if (!applies_changes(entry) || !(names_table || names_index) || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
+  const auto* connector = connector_of(to);
+  const bool names_table =
+      connector && connector->names_one_table ? connector->names_one_table(to) : std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
+  if (!applies_changes(entry) || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
   return std::ranges::any_of(action.from, [&](auto& source) {
     const auto from = Endpoint::parse(source.url);
     const tables::Selection selection(from ? from.value().option("changes") : "", "");

@@ -43,9 +43,11 @@ namespace {
 const Connector kEvents{.schemes = {"events"},
                         .source = make_events_source,
                         .can_peek = true,
+                        .after_restore = [](const drivers::Endpoint&) { return connectors::kResumesAtBackup; },
                         .summary = "The alerts of a FlexiConnect server",
                         .example = "events://host:8080",
-                        .guarantees = "Order is kept. Each alert since the first start is read once."};
+                        .order = "kept",
+                        .as_source = {.delivery = "once, from its first start on"}};
 
 const Connector* const kConnectors[] = {
     &kEvents,

@@ -63,7 +63,7 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
   const auto& connector = *connector_of(endpoint);
   const auto option = std::ranges::find(endpoint.options, "group", [](auto& each) { return each.first; });
   const auto group = option == endpoint.options.end() ? "" : option->second;
-  const bool is_pipe = endpoint.scheme == "file" && !file_path_of(spec.settings);
+  const bool is_pipe = connector.reads_pipe(endpoint);
   if (connector.position == Position::checkpoint && !is_pipe) spec.reset = Reset::checkpoint;
   if (connector.position == Position::reader_group && group.empty()) spec.reset = Reset::reader;
   if (connector.reset_table && connector.reads_changes && connector.reads_changes(endpoint)) spec.reset_table = connector.reset_table;
@@ -76,8 +76,9 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
 
 Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity, const std::string& reader, bool public_only) {
   FLEXI_TRY(auto checked, open_source(entry, public_only));
+  FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(entry.url));
   // A changed schedule has nothing to read again, so it need not wait for a decision on the old one.
-  if (identity.kind == "cron") identity.kind = identity.address;
+  if (connector_of(endpoint)->generates_messages) identity.kind = identity.address;
   const auto open = [entry, public_only](const std::string& name) -> Result<std::unique_ptr<core::Source>> {
     FLEXI_TRY(auto opened, open_source(entry, public_only, name));
     return std::move(opened.source);
@@ -88,7 +89,6 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
                             std::move(checked.id_field),
                             [reader](const std::string& action) { return reader + "-" + action; },
                             open};
-  FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(entry.url));
   describe_position(spec, endpoint);
   FLEXI_TRY(spec.settings, runtime::expand_address(entry.url));  // a changed secret restarts it too
   if (spec.identity.kind == "http") {

@@ -121,6 +121,20 @@ Result<std::unique_ptr<core::Source>> inspect_http_options(const drivers::Endpoi
   return core::internal("an HTTP source is made by make_http_source()");
 }
 
+const connectors::Guarantee kHttpSourceGuarantee{
+    .delivery = "an API: once, if its pages are stable; a hook: once per delivery id",
+    .conditions = {
+        "A restart resumes at its page. A poll skips the messages of the previous poll, by content; beyond 20,000 they may repeat, with a warning.",
+        "Items that move between pages during a poll may repeat, or be missed until the next. `id=FIELD` drops repeats, but also changes.",
+        "A hook answers 200 once the message is on disk. Each repeated `GET` is a new message, unless it has an `Idempotency-Key`.",
+    }};
+
+const connectors::Guarantee kHttpDestinationGuarantee{
+    .delivery = "at least once, under one id",
+    .conditions = {
+        "Messages with the same key are sent one at a time, and others concurrently. With `ordered` or `batch`, all are sent in order.",
+    }};
+
 }  // namespace
 
 const connectors::Connector kHttpConnector{
@@ -132,7 +146,9 @@ const connectors::Connector kHttpConnector{
     .is_finite = is_read_once,
     .summary = "An HTTP API, read once or polled; options and header.NAME follow a #",
     .example = "https://api.example.com/orders?status=paid#items=$.items&every=1m",
-    .guarantees = "Order is kept. Reading resumes at its page, and a poll skips the records of the poll before."};
+    .order = "a source: kept; a webhook or service: per key",
+    .as_source = kHttpSourceGuarantee,
+    .as_destination = kHttpDestinationGuarantee};
 
 Result<std::unique_ptr<core::Source>> make_http_source(const runtime::NamedAddress& entry, const drivers::Endpoint& from, bool public_only) {
   for (const auto& [key, value] : entry.settings)

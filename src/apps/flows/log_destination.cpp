@@ -143,11 +143,13 @@ class LogDestination final : public core::Destination {
 
 }  // namespace
 
-const connectors::Connector kLogConnector{.schemes = {"log"},
-                                          .destination = [](const drivers::Endpoint& to) { return make_log_destination(to, nullptr); },
-                                          .summary = "Entries of the server's logger",
-                                          .example = "log:",
-                                          .guarantees = "Each message is stored once, by its id."};
+const connectors::Connector kLogConnector{
+    .schemes = {"log"},
+    .destination = [](const drivers::Endpoint& to) { return make_log_destination(to, nullptr); },
+    .summary = "Entries of the server's logger",
+    .example = "log:",
+    .order = "by time",
+    .as_destination = {.delivery = "once, by the message's id"}};
 
 Result<std::unique_ptr<core::Destination>> make_log_destination(const drivers::Endpoint& to, OwnServices* services) {
   LogOptions options;

@@ -128,11 +128,14 @@ Result<std::unique_ptr<core::Destination>> check_mail_address(const drivers::End
 
 }  // namespace
 
-const connectors::Connector kMailConnector{.schemes = {"mail"},
-                                           .destination = check_mail_address,
-                                           .summary = "Mails, sent by the server's mail service",
-                                           .example = "mail:?to={email}&subject=Welcome",
-                                           .guarantees = "Each message is one mail, which is sent once as far as SMTP allows. Order is kept per key."};
+const connectors::Connector kMailConnector{
+    .schemes = {"mail"},
+    .addressing = {.selectors = {{.option = "to"}, {.option = "template"}}},
+    .destination = check_mail_address,
+    .summary = "Mails, sent by the server's mail service",
+    .example = "mail:?to={email}&subject=Welcome",
+    .order = "per key",
+    .as_destination = {.delivery = "once, as far as SMTP allows"}};
 
 Result<std::unique_ptr<core::Client>> make_mail_client(const drivers::Endpoint& to, OwnServices& services) {
   FLEXI_TRY(auto options, read_mail_options(to));

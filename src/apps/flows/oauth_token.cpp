@@ -12,12 +12,12 @@
 #include "drivers/wire/content.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
-#include "transports/http/routes.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps {
 
 using core::Result;
-using transports::http::percent_encode;
+using runtime::percent_encode;
 
 namespace {
 

@@ -57,7 +57,7 @@ class VisitingIntake final : public core::Intake {
 core::Result<void> read_source(const runtime::NamedAddress& entry, const SourceReading& reading) {
   const auto& url = entry.url;
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(url));
-  if (const auto* connector = connector_of(endpoint); !connector || !connector->can_peek || (endpoint.scheme == "file" && !file_path_of(url)))
+  if (const auto* connector = connector_of(endpoint); !connector || !connector->can_peek || connector->reads_pipe(endpoint))
     return endpoint.wrong("cannot be peeked: what is read would be taken from other readers");
   FLEXI_TRY(const auto opened, open_source(entry, reading.public_only, "flexiconnect-peek", true));
   VisitingIntake intake(reading);

@@ -4,9 +4,10 @@
 #include "apps/flows/address_template.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/http/client.hpp"
-#include "runtime/config/address_secrets.hpp"
-#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
+#include "runtime/url/address_secrets.hpp"
+#include "runtime/url/option_fragment.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {
 
@@ -31,8 +32,8 @@ core::Result<ServiceAddress> ServiceAddress::of(const std::string& written) {
   address.authorization = drivers::http::basic_authorization(endpoint.user, endpoint.password);
   secrets.push_back(endpoint.password);
   secrets.push_back(address.authorization.substr(address.authorization.find(' ') + 1));
-  const auto begin = address.url.find("://") + 3;
-  address.url.erase(begin, address.url.rfind('@', address.url.find_first_of("/?", begin)) + 1 - begin);
+  const auto parts = runtime::split_url(address.url);
+  address.url = parts.origin_without_login().append(parts.target);
   return address;
 }
 

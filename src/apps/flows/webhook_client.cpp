@@ -10,6 +10,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/text/text_file.hpp"
+#include "runtime/url/url_parts.hpp"
 #include "transports/http/client_codec.hpp"
 
 namespace flexi::apps {
@@ -110,7 +111,7 @@ Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url
     resolved.options.access_token = [token] { return token->value(); };
   }
   const auto name = runtime::name_of_address(sample_address(url));
-  const bool hides_host = runtime::has_references(name.substr(0, runtime::find_outside_references(name, "/", name.find("://") + 3)));
+  const bool hides_host = runtime::has_references(runtime::split_unexpanded_url(name).origin);
   FLEXI_TRY(auto http, connect(resolved.address.url, resolved.options, !hides_host && !name.starts_with("${")));
   return std::unique_ptr<core::Client>(std::make_unique<WebhookClient>(std::move(http), std::move(token), std::move(resolved.address)));
 }

@@ -6,8 +6,8 @@
 
 #include "apps/copy/copy_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "runtime/config/references.hpp"
-#include "runtime/config/typed_values.hpp"
+#include "runtime/url/address_secrets.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps {
 
@@ -43,7 +43,7 @@ Result<void> add_to_option(std::string& url, const std::string& name, const std:
   for (const auto& value : values) {
     if (value.empty()) return core::invalid_argument("a pattern of --include or --exclude is empty");
     if (!list.empty()) list += ',';
-    for (const char c : value) list += c == '%' ? "%25" : c == '&' ? "%26" : c == '$' ? "%24" : c == '@' ? "%40" : std::string(1, c);
+    list += runtime::percent_encode_only(value, "%&$@");
   }
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
   const auto at = std::min(url.find("?" + name + "="), url.find("&" + name + "="));
@@ -51,20 +51,6 @@ Result<void> add_to_option(std::string& url, const std::string& name, const std:
   else if (!endpoint.option(name).empty()) return endpoint.wrong("already has the option " + name + ": name the tables either there or with flags");
   else url += (url.ends_with('?') ? "" : endpoint.options.empty() ? "?" : "&") + name + "=" + list;
   return core::ok();
-}
-
-std::string without_passwords(std::string url, const std::string& side) {
-  const auto replace = [&](std::size_t begin, std::size_t end, const char* name) {
-    if (!runtime::is_reference(url.substr(begin, end - begin))) url.replace(begin, end - begin, "${" + side + name + "}");
-  };
-  if (const auto slashes = url.find("://"); slashes != url.npos) {
-    const auto at = url.rfind('@', runtime::find_outside_references(url, "/?", slashes + 3));
-    const auto colon = runtime::find_outside_references(url, ":", slashes + 3);
-    if (at != url.npos && colon < at) replace(colon + 1, at, "_PASSWORD");
-  }
-  for (const auto& [option, name] : {std::pair("password=", "_KEY_PASSWORD"), {"properties=", "_AUTH_PROPERTIES"}})
-    if (const auto at = runtime::in_lower_case(url).find(option); at != url.npos) replace(url.find('=', at) + 1, url.find('&', at), name);
-  return url;
 }
 
 std::string shell_word(const std::string& word) {
@@ -106,8 +92,8 @@ Result<std::unique_ptr<tables::Database>> open_database(const std::string& url) 
 }
 
 std::string mirror_command(const MirrorArguments& arguments, const std::vector<std::string>& further_words) {
-  auto command = "flexiconnect mirror " + shell_word(without_passwords(arguments.source, "SOURCE")) + " " +
-                 shell_word(without_passwords(arguments.destination, "DESTINATION"));
+  auto command = "flexiconnect mirror " + shell_word(runtime::with_password_references(arguments.source, "SOURCE")) + " " +
+                 shell_word(runtime::with_password_references(arguments.destination, "DESTINATION"));
   for (const auto& pattern : arguments.include) command += " --include " + shell_word(pattern);
   for (const auto& pattern : arguments.exclude) command += " --exclude " + shell_word(pattern);
   for (const auto& word : further_words) command += " " + shell_word(word);

@@ -5,6 +5,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <filesystem>
 
+#include "runtime/url/url_parts.hpp"
+
 namespace flexi::apps::transfer {
 
 namespace asio = boost::asio;
@@ -22,12 +24,8 @@ std::string absolute(const std::string& folder) {
 
 /// "scheme://host:port/name": who logs in, and how, is nobody else's business.
 std::string without_login(std::string_view url) {
-  const auto authority = url.find("://") + 3;
-  const auto path = std::min(url.find_first_of("/?", authority), url.size());
-  const auto login = url.substr(0, path).rfind('@');
-  const auto host = login == url.npos ? authority : login + 1;
-  const auto query = std::min(url.find('?'), url.size());
-  return std::string(url.substr(0, authority)) + std::string(url.substr(host, query - std::min(query, host)));
+  const auto parts = runtime::split_url(url);
+  return parts.origin_without_login().append(parts.path);
 }
 
 /// A place as `name` says, or as the settings do.

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "connectors/amqp/amqp.hpp"
 #include "drivers/endpoint/endpoint_tls.hpp"
 #include "runtime/net/address.hpp"
 
@@ -34,7 +35,7 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
   connection.max_body_bytes = 64 << 20;
   connection.connect_timeout = std::chrono::seconds(1);
   connection.handshake_timeout = std::chrono::seconds(3);
-  for (const auto& host : endpoint.hosts_or("localhost", secure ? 5671 : 5672)) {
+  for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint))) {
     const auto authority = runtime::net::parse_authority(host, 0);
     if (!authority) return endpoint.wrong(authority.error().message);
     drivers::amqp::Endpoint server{.host = authority.value().host, .port = authority.value().port, .tls = secure, .user = "guest", .password = "guest"};

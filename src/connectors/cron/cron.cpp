@@ -10,13 +10,30 @@ namespace flexi::connectors::cron {
 
 using core::Result;
 
-const Connector kConnector{.schemes = {"cron"},
-                           .source = make_source,
-                           .warning = [](const drivers::Endpoint& from) { return from.option("zone").empty() ? local_zone_warning() : std::string(); },
-                           .can_peek = true,
-                           .summary = "A message at each time of a schedule",
-                           .example = "cron:0 7 * * 1-5",
-                           .guarantees = "Each time fires once. Of several missed times, only the last is delivered."};
+namespace {
+
+std::string_view after_restore(const drivers::Endpoint&) { return "may repeat the last scheduled time since the backup, and skips the earlier ones"; }
+
+const Guarantee kSourceGuarantee{
+    .delivery = "once",
+    .conditions = {
+        "Of the times missed while the process was down, only the last is emitted. A schedule that has never emitted a message does not catch up.",
+    }};
+
+}  // namespace
+
+const Connector kConnector{
+    .schemes = {"cron"},
+    .addressing = {.selectors = {{.option = "zone"}}},
+    .source = make_source,
+    .warning = [](const drivers::Endpoint& from) { return from.option("zone").empty() ? local_zone_warning() : std::string(); },
+    .can_peek = true,
+    .generates_messages = true,
+    .after_restore = after_restore,
+    .summary = "A message at each time of a schedule",
+    .example = "cron:0 7 * * 1-5",
+    .order = "kept",
+    .as_source = kSourceGuarantee};
 
 namespace {
 

@@ -25,12 +25,6 @@ TEST(HttpLinks, StaysOnItsServer) {
     EXPECT_FALSE(resolve(other)) << other;
 }
 
-TEST(HttpLinks, ChangesOnlyItsParameter) {
-  EXPECT_EQ(with_parameter("/?per_page=1&page=&x=%2f", "page", "a+/="), "/?per_page=1&page=a%2B%2F%3D&x=%2f");
-  EXPECT_EQ(with_parameter("/?page[n]=1", "page[n]", "2"), "/?page[n]=2");
-  EXPECT_EQ(with_parameter("/", "page[n]", "2"), "/?page%5Bn%5D=2");
-}
-
 TEST(HttpPosition, KeepsItsStoredFormat) {
   const std::string stored = "AQFjAXABZQECAwQFBgcBAggJAQo=";
   const Position position{

@@ -3,12 +3,11 @@
 
 #include <algorithm>
 
-#include "drivers/http/client.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/url/resolution.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::http {
-
-using drivers::http::percent_encode;
 
 namespace {
 
@@ -25,27 +24,7 @@ std::string_view take_until(std::string_view& text, char separator) {
   return runtime::trimmed(taken);
 }
 
-std::string normalized_origin(std::string_view url) {
-  auto origin = runtime::in_lower_case(origin_of(url));
-  if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) origin.erase(origin.rfind(':'));
-  return origin;
-}
-
-std::string without_dot_segments(std::string_view target) {
-  std::string path;
-  while (target.starts_with('/')) {
-    const auto segment = target.substr(0, target.find_first_of("/?", 1));
-    target.remove_prefix(segment.size());
-    if (segment == "/.." && !path.empty()) path.erase(path.rfind('/'));
-    if (segment != "/." && segment != "/..") path += segment;
-    else if (!target.starts_with('/')) path += '/';
-  }
-  return (path.empty() ? "/" : path).append(target);
-}
-
 }  // namespace
-
-std::string_view origin_of(std::string_view url) { return url.substr(0, url.find_first_of("/?", url.find("://") + 3)); }
 
 core::Result<std::string> next_link(std::string_view header) {
   while (!header.empty()) {
@@ -65,31 +44,10 @@ core::Result<std::string> next_link(std::string_view header) {
 }
 
 core::Result<std::string> resolve_target(std::string_view base_url, std::string_view reference) {
-  auto text = percent_encode(reference.substr(0, reference.find('#')), "%:/?[]@!$&'()*+,;=");
-  if (text.starts_with("//")) text.insert(0, base_url.substr(0, base_url.find(':') + 1));
-  if (text.find(':') < text.find_first_of("/?")) {
-    if (normalized_origin(text) != normalized_origin(base_url))
-      return core::invalid_argument("the response leads to another server, " + normalized_origin(text) + ", which is not followed");
-    return without_dot_segments(std::string_view(text).substr(origin_of(text).size()));
-  }
-  const auto base = without_dot_segments(base_url.substr(origin_of(base_url).size()));
-  const auto path = base.substr(0, base.find('?'));
-  if (text.empty()) return base;
-  return without_dot_segments(text.starts_with('/') ? text : text.starts_with('?') ? path + text : path.substr(0, path.rfind('/') + 1) + text);
-}
-
-std::optional<std::string_view> find_parameter(std::string_view url, std::string_view name) {
-  for (auto at = url.find('?'); at != url.npos; at = url.find('&', at + 1)) {
-    const auto pair = url.substr(at + 1, url.find('&', at + 1) - at - 1);
-    const auto key = pair.substr(0, pair.find('='));
-    if (key != pair && (key == name || key == percent_encode(name))) return pair.substr(key.size() + 1);
-  }
-  return std::nullopt;
-}
-
-std::string with_parameter(std::string url, std::string_view name, std::string_view value) {
-  if (const auto old = find_parameter(url, name)) return url.replace(static_cast<std::size_t>(old->data() - url.data()), old->size(), percent_encode(value));
-  return url + (url.find('?') == url.npos ? "?" : "&") + percent_encode(name) + "=" + percent_encode(value);
+  const auto url = runtime::resolve_url(base_url, reference);
+  if (const auto origin = runtime::normalized_origin(url); origin != runtime::normalized_origin(base_url))
+    return core::invalid_argument("the response leads to another server, " + origin + ", which is not followed");
+  return std::string(runtime::split_url(url).target);
 }
 
 }  // namespace flexi::connectors::http

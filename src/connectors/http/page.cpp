@@ -11,6 +11,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::http {
 
@@ -37,7 +38,7 @@ std::string format_of(const Response& response, std::string_view url, const Opti
   const auto type = runtime::in_lower_case(response.header("content-type"));
   for (const auto& [part, format] : kTypes)
     if (type.find(part) < type.find(';')) return format;
-  const auto path = url.substr(0, url.find('?'));
+  const auto path = runtime::without_query(url);
   if (const auto format = formats::format_of_path(path); format != formats::Format::lines && formats::compression_of_path(path) == formats::Compression::none)
     return std::string(formats::name_of(format));
   return runtime::is_json(response.body) ? "json" : "whole";

@@ -3,6 +3,8 @@
 
 #include "connectors/http/links.hpp"
 #include "runtime/config/units.hpp"
+#include "runtime/url/query.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::http {
 
@@ -11,7 +13,10 @@ using drivers::http::Response;
 
 Result<std::string> PageClient::first_page() const {
   if (options_.parameter().empty()) return resolve_target(api_.url(), {});
-  const std::string value(find_parameter(api_.url(), options_.parameter()).value_or(!options_.page_param.empty() ? "1" : options_.is_numbered() ? "0" : ""));
+  const std::string value(runtime::find_parameter(api_.url(), options_.parameter())
+                              .value_or(!options_.page_param.empty() ? "1"
+                                        : options_.is_numbered()     ? "0"
+                                                                     : ""));
   if (options_.is_numbered() && !runtime::number_without_unit(value))
     return core::invalid_argument("the query parameter " + options_.parameter() + " must be a number");
   return value;
@@ -19,9 +24,10 @@ Result<std::string> PageClient::first_page() const {
 
 std::string PageClient::url_of(const std::string& page) const {
   // Without a number, an API that counts from 0 would skip its second page.
-  if (page.empty() && !options_.page_param.empty() && !find_parameter(api_.url(), options_.page_param)) return url_of("1");
+  if (page.empty() && !options_.page_param.empty() && !runtime::find_parameter(api_.url(), options_.page_param)) return url_of("1");
   if (page.empty()) return api_.url();
-  return options_.parameter().empty() ? std::string(origin_of(api_.url())) + page : with_parameter(api_.url(), options_.parameter(), page);
+  return options_.parameter().empty() ? std::string(runtime::split_url(api_.url()).origin) + page
+                                      : runtime::with_parameter(api_.url(), options_.parameter(), page);
 }
 
 Result<Response> PageClient::get(core::Intake& intake, const std::string& url, const std::string& etag) {
@@ -62,7 +68,7 @@ Result<std::optional<Page>> PageClient::fetch(core::Intake& intake, const std::s
     if (response.status == 404 && !options_.page_param.empty() && !page.empty()) return std::optional(Page());
     if (response.status / 100 == 3 && !response.header("location").empty()) {
       FLEXI_TRY(const auto target, resolve_target(url, response.header("location")));
-      url = std::string(origin_of(url)) + target;
+      url = std::string(runtime::split_url(url).origin) + target;
       continue;
     }
     if (!response.ok() || response.status == 202) return failure_of(response, page.empty());  // 202: the result is not ready yet

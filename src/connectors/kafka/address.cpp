@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "connectors/kafka/kafka.hpp"
 #include "drivers/endpoint/endpoint_tls.hpp"
 
 namespace flexi::connectors::kafka {
@@ -14,7 +15,6 @@ using core::Result;
 
 namespace {
 
-constexpr std::uint16_t kDefaultPort = 9092;
 constexpr std::string_view kPassThrough = "rdkafka.";
 
 /// Properties that cannot be passed through, with their aliases, and the reason.
@@ -52,7 +52,7 @@ Result<Address::Properties> extract_properties(drivers::Endpoint& endpoint) {
 Address::Properties connection_properties(const drivers::Endpoint& endpoint, std::string mechanism, const drivers::EndpointTls& tls) {
   Address::Properties properties{{"client.id", "flexiconnect"}, {"socket.nagle.disable", "true"}, {"reconnect.backoff.max.ms", "1000"}};
   auto& servers = properties["bootstrap.servers"];
-  for (const auto& host : endpoint.hosts_or("localhost", kDefaultPort)) servers.append(servers.empty() ? "" : ",").append(host);
+  for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint))) servers.append(servers.empty() ? "" : ",").append(host);
 
   std::transform(mechanism.begin(), mechanism.end(), mechanism.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   const bool secure = endpoint.scheme == "kafkas", sasl = !endpoint.user.empty() || mechanism == "OAUTHBEARER";

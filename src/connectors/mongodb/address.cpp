@@ -4,7 +4,8 @@
 #include <algorithm>
 
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/hex.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/query.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -49,12 +50,6 @@ constexpr std::string_view kOverriddenOptions[] = {
     "localthresholdms",
     "servermonitoringmode"};
 
-std::string uri_encoded(std::string_view text) {
-  std::string out;
-  for (const char& c : text) out += std::isalnum(static_cast<unsigned char>(c)) ? std::string(1, c) : "%" + runtime::to_hex(std::string_view(&c, 1));
-  return out;
-}
-
 }  // namespace
 
 core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Describe& describe) {
@@ -62,7 +57,7 @@ core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Des
   std::erase_if(endpoint.options, [&query](const auto& option) {
     const auto key = runtime::in_lower_case(option.first);
     const bool is_drivers = std::ranges::any_of(kDriverOptionPrefixes, [&key](auto prefix) { return key.starts_with(prefix); });
-    if (is_drivers) query.append(query.empty() ? "?" : "&").append(uri_encoded(key)).append("=").append(uri_encoded(option.second));
+    if (is_drivers) runtime::append_parameter(query, key, option.second);
     return is_drivers || std::ranges::count(kOverriddenOptions, key) > 0;
   });
   FLEXI_TRY(describe ? endpoint.read_options(describe) : core::ok());
@@ -70,9 +65,10 @@ core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Des
   Address address{endpoint.name, endpoint.scheme + "://", endpoint.path.substr(0, slash), endpoint.path.substr(std::min(slash + 1, endpoint.path.size()))};
   if (address.database.empty() || address.database.find_first_of(". \"$") != std::string::npos || endpoint.path.find('\0') != std::string::npos)
     return endpoint.wrong("names no database: write mongodb://user:password@host/database/collection");
-  if (!endpoint.user.empty()) address.uri += uri_encoded(endpoint.user) + (endpoint.password.empty() ? "" : ":" + uri_encoded(endpoint.password)) + "@";
+  if (!endpoint.user.empty())
+    address.uri += runtime::percent_encode(endpoint.user) + (endpoint.password.empty() ? "" : ":" + runtime::percent_encode(endpoint.password)) + "@";
   for (const auto& host : endpoint.hosts) address.uri += host + (&host == &endpoint.hosts.back() ? "" : ",");
-  address.uri += (endpoint.hosts.empty() ? "localhost/" : "/") + uri_encoded(address.database) + query;
+  address.uri += (endpoint.hosts.empty() ? "localhost/" : "/") + runtime::percent_encode(address.database) + query;
   auto hosts = endpoint.hosts_or("localhost", 27017);
   std::ranges::sort(hosts);
   for (const auto& host : hosts) address.hosts.append(address.hosts.empty() ? "" : ",").append(host);

@@ -26,10 +26,31 @@ bool names_collections(const drivers::Endpoint& from) {
   return !address || !address.value().collection.empty() || !from.option("changes").empty();
 }
 
+std::string_view after_restore(const drivers::Endpoint&) {
+  return "reads the changes since the backup again if the oplog still has them; otherwise it stops until `flexiconnect sources reset`";
+}
+
+const Guarantee kSourceGuarantee{
+    .delivery = "each change once; a resumed or long snapshot overlaps with the changes after it",
+    .conditions = {
+        "On MongoDB 5.0 and later, a collection's snapshot that ends within five minutes (`minSnapshotHistoryWindowInSeconds`) shows exactly one "
+        "moment.",
+        "Otherwise, the stream repeats changes that some documents already show. In an outbox, those are duplicates unless `id=` drops them.",
+        "The oplog must reach back to the source's position, and outlast each snapshot. If it does not, the source stops until it is reset.",
+    }};
+
+const Guarantee kDestinationGuarantee{
+    .delivery = "once, by `_id` or the upsert key",
+    .conditions = {
+        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, but not a restore of single "
+        "collections.",
+    }};
+
 }  // namespace
 
 const Connector kConnector{
     .schemes = {"mongodb", "mongodb+srv"},
+    .addressing = {.default_ports = {27017}, .selectors = {{.option = "changes"}}},
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
@@ -38,8 +59,11 @@ const Connector kConnector{
     .reads_changes = names_collections,
     .open_database = open_database,
     .reset_table = reset_collection,
+    .after_restore = after_restore,
     .summary = "Documents and changes of a MongoDB collection or database",
     .example = "mongodb://user:password@host/database/collection",
-    .guarantees = "Order is kept. A snapshot is followed by each change, without a gap. Each message is stored once, by its _id."};
+    .order = "kept",
+    .as_source = kSourceGuarantee,
+    .as_destination = kDestinationGuarantee};
 
 }  // namespace flexi::connectors::mongodb

@@ -20,14 +20,38 @@ bool subscribes_to(const drivers::Endpoint& from, const drivers::TargetPattern& 
 
 constexpr drivers::TemplateSupport kTemplates{.part = "topic", .forbidden = "/+#", .forbidden_first = "$", .is_read_by = subscribes_to};
 
+const Guarantee kSourceGuarantee{
+    .delivery = "at least once; once with `id=`",
+    .conditions = {
+        "A crash or a broken connection repeats at most 1,000 messages; with MQTT 3.1.1, the server's in-flight limit.",
+        "The server keeps messages from the source's first connection on, if they have QoS 1 or 2. Before changing the topic, drain the old one.",
+        "Retained messages arrive when the session first subscribes. The source reports a lost session, and a server that grants only QoS 0.",
+        "By default, mosquitto queues 1,000 messages (`max_queued_messages`) for a source that is disconnected or paused, and silently drops later "
+        "ones.",
+    }};
+
+const Guarantee kDestinationGuarantee{
+    .delivery = "at least once",
+    .conditions = {
+        "A crash or a broken connection repeats at most 2,048 messages.",
+        "Messages wait while the server refuses the login, the topic, QoS 1 or `retain`.",
+        "Durability depends on the server. With `persistence true`, mosquitto saves its state every 30 minutes (`autosave_interval`) and when it "
+        "stops.",
+    }};
+
 }  // namespace
 
-const Connector kConnector{.schemes = {"mqtt", "mqtts"},
-                           .source = make_source,
-                           .destination = make_destination,
-                           .templates = &kTemplates,
-                           .summary = "Messages of an MQTT topic, with QoS 1",
-                           .example = "mqtt://host:1883/topic",
-                           .guarantees = "Order is kept per topic. Each message is delivered at least once."};
+const Connector kConnector{
+    .schemes = {"mqtt", "mqtts"},
+    .addressing = {.default_ports = {1883, 8883}},
+    .source = make_source,
+    .destination = make_destination,
+    .templates = &kTemplates,
+    .after_restore = [](const drivers::Endpoint&) { return kResumesAtServer; },
+    .summary = "Messages of an MQTT topic, with QoS 1",
+    .example = "mqtt://host:1883/topic",
+    .order = "per topic",
+    .as_source = kSourceGuarantee,
+    .as_destination = kDestinationGuarantee};
 
 }  // namespace flexi::connectors::mqtt

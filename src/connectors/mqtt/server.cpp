@@ -2,15 +2,10 @@
 #include "connectors/mqtt/server.hpp"
 
 #include "connectors/mqtt/libmosquitto.hpp"
+#include "connectors/mqtt/mqtt.hpp"
 #include "runtime/net/address.hpp"
 
 namespace flexi::connectors::mqtt {
-
-namespace {
-
-constexpr std::uint16_t kPort = 1883, kTlsPort = 8883;
-
-}  // namespace
 
 core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options) {
   if (endpoint.path.empty()) return endpoint.wrong("names no topic: write mqtt://localhost:1883/sensors/kitchen");
@@ -18,7 +13,7 @@ core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOp
   if (const auto problem = options.tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);
   Server server{.name = endpoint.name,
                 .topic = endpoint.path,
-                .hosts = endpoint.hosts_or("localhost", secure ? kTlsPort : kPort),
+                .hosts = endpoint.hosts_or("localhost", kConnector.default_port(endpoint)),
                 .user = endpoint.user,
                 .password = endpoint.password,
                 .client_id = options.client_id,
@@ -26,7 +21,7 @@ core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOp
                 .secure = secure,
                 .tls = options.tls.files};
   for (auto& host : server.hosts)
-    if (auto authority = runtime::net::parse_authority(host, kPort); !authority) return endpoint.wrong(authority.error().message);
+    if (auto authority = runtime::net::parse_authority(host, kConnector.default_port(endpoint)); !authority) return endpoint.wrong(authority.error().message);
   if (!libmosquitto.is_there()) return core::unimplemented(endpoint.name + " requires the mosquitto library: install libmosquitto1");
   return server;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/mysql/address.hpp"
 
-#include <charconv>
 #include <set>
 
 #include "connectors/mysql/provider_options.hpp"
 #include "drivers/endpoint/suggestion.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -28,9 +28,11 @@ core::Result<Address> Address::of(const drivers::Endpoint& endpoint, const runti
   if (login.database.empty()) return endpoint.wrong("names no database: write mysql://user:password@host/database/table");
   if (endpoint.hosts.size() > 1) return endpoint.wrong("names several hosts: name the primary, or a proxy in front of it");
   const auto host = endpoint.hosts_or("localhost", login.port).front();
-  const auto colon = host.rfind(':');
-  login.host = host.starts_with('[') ? host.substr(1, colon - 2) : host.substr(0, colon);
-  if (std::from_chars(host.data() + colon + 1, host.data() + host.size(), login.port).ec != std::errc()) return endpoint.wrong("has an invalid port");
+  const auto parts = runtime::split_host_port(host);
+  const auto port = runtime::parse_port(parts.port.value_or(""));
+  if (!port) return endpoint.wrong("has an invalid port");
+  login.host = parts.host;
+  login.port = *port;
   if (!drivers::mysql::is_installed())
     return core::unimplemented(endpoint.name + ": MySQL requires libmariadb, which is not installed: apt install libmariadb3");
   return address;

@@ -17,6 +17,7 @@
 #include "core/timestamp.hpp"
 #include "drivers/endpoint/targets.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
+#include "runtime/config/masked_template.hpp"
 
 namespace flexi::connectors::opensearch {
 
@@ -212,13 +213,25 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
 /// A leading dot would let a record choose a system index.
 constexpr drivers::TemplateSupport kTemplates{.part = "index name", .forbidden_first = ".", .target_problem = index_problem};
 
+const Guarantee kDestinationGuarantee{
+    .delivery = "once, by the message's id or key",
+    .conditions = {
+        "Ids are unique within one index, so a batch that is retried across a rollover is stored twice.",
+        "A delayed request cannot undo a later one, but the server remembers a delete only for `index.gc_deletes` (60 s).",
+        "A replayed dead letter overwrites later changes.",
+    }};
+
 }  // namespace
 
-const Connector kConnector{.schemes = {"opensearch", "opensearchs", "elasticsearch", "elasticsearchs"},
-                           .destination = make_destination,
-                           .templates = &kTemplates,
-                           .summary = "An index of OpenSearch or Elasticsearch",
-                           .example = "opensearch://user:password@host:9200/products",
-                           .guarantees = "Each message is stored once, by its id or key. The changes of a document keep their order."};
+const Connector kConnector{
+    .schemes = {"opensearch", "opensearchs", "elasticsearch", "elasticsearchs"},
+    .addressing = {.default_ports = {9200, 9200, 9200, 9200}},
+    .destination = make_destination,
+    .templates = &kTemplates,
+    .names_one_table = [](const drivers::Endpoint& to) { return !to.path.empty() && !runtime::has_template(to.path); },
+    .summary = "An index of OpenSearch or Elasticsearch",
+    .example = "opensearch://user:password@host:9200/products",
+    .order = "per document",
+    .as_destination = kDestinationGuarantee};
 
 }  // namespace flexi::connectors::opensearch

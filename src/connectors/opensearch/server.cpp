@@ -3,18 +3,21 @@
 
 #include <algorithm>
 
+#include "connectors/opensearch/opensearch.hpp"
 #include "drivers/changes/event_json.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::opensearch {
 
 using core::Result;
-using drivers::http::percent_encode;
+using runtime::percent_encode;
 
 Server::Server(const drivers::Endpoint& endpoint, const Options& options) : client_options_{.tls = options.tls.files, .idle_timeout = options.timeout} {
   auto prefix = (options.prefix.starts_with('/') ? "" : "/") + percent_encode(options.prefix, "/");
   if (!prefix.ends_with('/')) prefix += '/';
-  for (const auto& host : endpoint.hosts_or("localhost", 9200)) urls_.push_back((endpoint.scheme.ends_with('s') ? "https://" : "http://") + host + prefix);
+  for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint)))
+    urls_.push_back((endpoint.scheme.ends_with('s') ? "https://" : "http://") + host + prefix);
   if (!options.api_key.empty()) authorization_ = "ApiKey " + options.api_key;
   else if (!endpoint.user.empty()) authorization_ = drivers::http::basic_authorization(endpoint.user, endpoint.password);
   // The server gives up on an unavailable shard before we do, and so can name it.

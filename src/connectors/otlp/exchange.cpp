@@ -12,6 +12,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/gzip.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::otlp {
 
@@ -36,7 +37,7 @@ Answer refusal_of(const core::Error& error) { return {error.kind == core::ErrorK
 
 void Request::set_header(std::string_view name, std::string_view value) {
   if (name == ":method") method = value;
-  else if (name == ":path") path = value.substr(0, value.find('?'));
+  else if (name == ":path") path = runtime::without_query(value);
   else if (name == "content-type") content_type = runtime::in_lower_case(runtime::trimmed(value.substr(0, value.find(';'))));
   else if (name == "content-encoding" || name == "grpc-encoding") encoding = runtime::in_lower_case(value);
   else if (name == "authorization") authorization = value;

@@ -66,20 +66,30 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   if (!from.path.empty() && from.path != "v1/logs") return from.wrong("has no path: write otlp://127.0.0.1:4318");
   if (options.exchange.token.empty() && std::ranges::any_of(from.options, [](auto& option) { return option.first == "token"; }))
     return from.wrong("option token must not be empty");
-  FLEXI_TRY(auto address, ListenAddress::of(from, 4318, from.scheme == "otlps", options.listen));
+  FLEXI_TRY(auto address, ListenAddress::of(from, kConnector.default_port(from), from.scheme == "otlps", options.listen));
   return std::unique_ptr<core::Source>(std::make_unique<OtlpSource>(std::move(address), std::move(options.exchange)));
 }
 
 bool is_open(const drivers::Endpoint& from) { return from.option("token").empty() && drivers::tcp::accepts_any_sender(from); }
 
+const Guarantee kSourceGuarantee{
+    .delivery = "at least once",
+    .conditions = {
+        "A request is stored in full or not at all, and succeeds only after its commit. If that answer is lost, the sender's retry stores its "
+        "records again.",
+    }};
+
 }  // namespace
 
-const Connector kConnector{.schemes = {"otlp", "otlps"},
-                           .source = make_source,
-                           .placement = Connector::Placement::host,
-                           .is_open = is_open,
-                           .summary = "OpenTelemetry logs, received over HTTP or gRPC",
-                           .example = "otlp://127.0.0.1:4318",
-                           .guarantees = "A request is answered once its records are committed. If the answer is lost, its sender repeats them."};
+const Connector kConnector{
+    .schemes = {"otlp", "otlps"},
+    .addressing = {.default_ports = {4318, 4318}},
+    .source = make_source,
+    .placement = Connector::Placement::host,
+    .is_open = is_open,
+    .summary = "OpenTelemetry logs, received over HTTP or gRPC",
+    .example = "otlp://127.0.0.1:4318",
+    .order = "per request",
+    .as_source = kSourceGuarantee};
 
 }  // namespace flexi::connectors::otlp

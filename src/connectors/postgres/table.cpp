@@ -5,9 +5,11 @@
 #include <cstdlib>
 
 #include "connectors/postgres/driver_options.hpp"
+#include "connectors/postgres/postgres.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "runtime/text/search_terms.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -17,7 +19,6 @@ using drivers::postgres::quoted_name;
 
 namespace {
 
-constexpr std::uint16_t kPort = 5432;
 constexpr std::chrono::milliseconds kConnect{3'000}, kLookUp{1'500};
 constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";  // libpq before 16 finds the system's only so
 
@@ -119,11 +120,10 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
   if (tls.sslrootcert == "system" && sslmode != "verify-full") return endpoint.wrong("sslrootcert=system requires sslmode=verify-full");
   FLEXI_TRY(const auto passed, driver_keywords(endpoint));
   TableAddress address{.name = endpoint.name};
-  for (auto& host : endpoint.hosts_or("localhost", kPort)) {
-    const auto colon = host.rfind(':');
-    auto name = host.substr(0, colon);
-    if (name.starts_with('[')) name = name.substr(1, name.size() - 2);
-    std::map<std::string, std::string> keywords{{"host", name}, {"port", host.substr(colon + 1)}, {"dbname", endpoint.path.substr(0, slash)}};
+  for (auto& host : endpoint.hosts_or("localhost", kConnector.addressing.default_ports.front())) {
+    const auto parts = runtime::split_host_port(host);
+    const std::string name(parts.host), port(parts.port.value_or(""));
+    std::map<std::string, std::string> keywords{{"host", name}, {"port", port}, {"dbname", endpoint.path.substr(0, slash)}};
     if (!endpoint.user.empty()) keywords["user"] = endpoint.user;
     if (!endpoint.password.empty()) keywords["password"] = endpoint.password;
     keywords["sslmode"] = sslmode;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "connectors/s3/profile.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -29,12 +30,11 @@ core::Result<void> locate(Address& address, std::string url, const std::string& 
 
   const bool is_secure = url.starts_with("https://");
   address.scheme = is_secure ? "https://" : "http://";
-  const auto rest = url.starts_with(address.scheme) ? url.substr(address.scheme.size()) : "";
-  if (!is_word(rest, "-._:[]/") || rest.starts_with('/'))
+  const auto parts = runtime::split_url(url);
+  if (!url.starts_with(address.scheme) || !is_word(url, "-._:[]/") || parts.hosts.empty())
     return core::invalid_argument("the endpoint must be a URL such as https://storage.example.com:9000, without a login");
-  const auto slash = std::min(rest.find('/'), rest.size());
-  address.host = (is_virtual ? address.bucket + "." : "") + rest.substr(0, slash);
-  address.path = rest.substr(slash) + (is_virtual ? "" : "/" + address.bucket);
+  address.host = (is_virtual ? address.bucket + "." : "") + std::string(parts.hosts);
+  address.path = std::string(parts.path) + (is_virtual ? "" : "/" + address.bucket);
   if (is_secure && address.tls.files.ca_file.empty()) address.tls.files.ca_file = variable("AWS_CA_BUNDLE", profile["ca_bundle"]);
   if (const auto problem = address.tls.problem(is_secure); !problem.empty()) return core::invalid_argument(problem);
   return core::ok();

@@ -8,6 +8,7 @@
 #include "connectors/s3/credentials.hpp"
 #include "connectors/s3/xml.hpp"
 #include "core/destination.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -56,7 +57,7 @@ Result<Credentials> Bucket::credentials(const Cancelled& cancelled) {
 Result<Response> Bucket::send_signed(Client& client, Call call) {
   FLEXI_TRY(const auto login, credentials(call.cancelled));
   CanonicalRequest canonical{.method = call.method, .path = address_.path, .query = canonical_query(call.query), .headers = std::move(call.headers)};
-  if (!call.key.empty() || canonical.path.empty()) canonical.path += "/" + drivers::http::percent_encode(call.key, "/");
+  if (!call.key.empty() || canonical.path.empty()) canonical.path += "/" + runtime::percent_encode(call.key, "/");
   canonical.headers["host"] = address_.host;
   sign(canonical, login, address_.region, std::chrono::time_point_cast<core::Timestamp::duration>(std::chrono::system_clock::now()));
   drivers::http::Request request{.method = call.method,

@@ -10,6 +10,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json_members.hpp"
 #include "runtime/text/text_file.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -39,7 +40,7 @@ Result<Credentials> of_instance(const Ask& ask) {
   FLEXI_TRY(const auto token, (ask({.method = "PUT", .url = base + "/latest/api/token", .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}}})));
   drivers::http::Request request{.url = base + "/latest/meta-data/iam/security-credentials/", .headers = {{"x-aws-ec2-metadata-token", token}}};
   FLEXI_TRY(const auto role, ask(request));
-  request.url += drivers::http::percent_encode(runtime::trimmed(role), "+=,@");
+  request.url += runtime::percent_encode(runtime::trimmed(role), "+=,@");
   FLEXI_TRY(const auto json, ask(request));
   return credentials_in(json);
 }

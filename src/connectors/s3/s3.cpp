@@ -27,10 +27,24 @@ bool reads_objects(const drivers::Endpoint& from, const drivers::TargetPattern& 
 const drivers::TemplateSupport kKeyTemplates{
     .part = "key", .forbidden = "/\\", .forbidden_first = ".", .max_target_bytes = kMaxTargetKeyBytes, .is_read_by = reads_objects};
 
+const Guarantee kSourceGuarantee{.delivery = "each object once",
+                                 .conditions = {
+                                     "An object with a new ETag is read again. An interrupted one resumes at its next record.",
+                                 }};
+
+const Guarantee kDestinationGuarantee{
+    .delivery = "once",
+    .conditions = {
+        "That holds across kills and failovers, even if the settings change. An object that is deleted between a crash and the restart may be "
+        "written again.",
+        "A replay, a reset source or a restored backup writes messages again, because objects hold no ids.",
+    }};
+
 }  // namespace
 
 const Connector kConnector{
     .schemes = {"s3"},
+    .addressing = {.selectors = {{.option = "endpoint"}}},
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
@@ -40,6 +54,8 @@ const Connector kConnector{
     .is_finite = [](const drivers::Endpoint& from) { return !runtime::parse_switch(from.option("follow")).value_or(false); },
     .summary = "Objects in Amazon S3 or a compatible store, in any file format",
     .example = "s3://lake/orders/?format=jsonl",
-    .guarantees = "Order is kept. Each object is read once, and each message is stored once."};
+    .order = "kept",
+    .as_source = kSourceGuarantee,
+    .as_destination = kDestinationGuarantee};
 
 }  // namespace flexi::connectors::s3

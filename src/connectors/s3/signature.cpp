@@ -10,8 +10,8 @@
 #include <memory>
 #include <string_view>
 
-#include "drivers/http/client.hpp"
 #include "runtime/text/hex.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -35,7 +35,7 @@ std::string hmac(std::string_view key, std::string_view text) {
 
 std::string canonical_query(const Fields& query) {
   std::string text;
-  for (const auto& [name, value] : query) text.append(text.empty() ? "" : "&").append(name).append("=").append(drivers::http::percent_encode(value));
+  for (const auto& [name, value] : query) text.append(text.empty() ? "" : "&").append(name).append("=").append(runtime::percent_encode(value));
   return text;
 }
 

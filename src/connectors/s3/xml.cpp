@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/timestamp.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -44,16 +45,6 @@ void append_code_point(std::string& out, std::uint64_t code) {
   while (following-- > 0) out += static_cast<char>(0x80 | (code >> 6 * following & 0x3f));
 }
 
-std::string form_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = text[i] == '%' ? whole_number(text.substr(i + 1, 2), 16) : std::nullopt;
-    out += byte ? static_cast<char>(*byte) : text[i] == '+' ? ' ' : text[i];
-    if (byte) i += 2;
-  }
-  return out;
-}
-
 }  // namespace
 
 std::string element_text(std::string_view xml, std::string_view name) {
@@ -87,7 +78,7 @@ core::Result<ListingPage> parse_listing(std::string_view xml) {
     const auto modified = core::parse_rfc3339(element_text(*entry, "LastModified"));
     const auto bytes = whole_number(element_text(*entry, "Size"));
     if (key.empty() || !modified || !bytes) return core::unavailable("the listing has an object without a valid key, time or size");
-    page.objects.push_back({.key = is_encoded ? form_decoded(key) : key,
+    page.objects.push_back({.key = is_encoded ? runtime::form_decode(key) : key,
                             .etag = unquoted_etag(element_text(*entry, "ETag")),
                             .modified = std::chrono::floor<std::chrono::seconds>(modified.value().time_since_epoch()).count(),
                             .bytes = *bytes});

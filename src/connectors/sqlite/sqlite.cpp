@@ -46,10 +46,34 @@ bool reads_once(const drivers::Endpoint& from) {
   return options && options.value().changes.empty() && options.value().cursor.empty();
 }
 
+std::string_view after_restore(const drivers::Endpoint& from) {
+  if (from.option("changes").empty()) return kResumesAtBackup;
+  return "reads the rows appended since the backup again, and takes a new snapshot of each table that has other changes";
+}
+
+const Guarantee kSourceGuarantee{
+    .delivery = "each row once; `changes` skips the states between two polls",
+    .conditions = {
+        "An interrupted read without a cursor continues if the rows already read are unchanged, and otherwise stops.",
+        "A cursor misses deletes, and a row that is written with a lower value. Reset the source after restoring the file or creating the table "
+        "again.",
+        "Without `AUTOINCREMENT`, SQLite reuses ids. If the last row read is deleted or changed, the source therefore warns of a possible loss.",
+        "If more than 1,000 rows share the last value and one of them changes, all may be read again, with a warning.",
+    }};
+
+const Guarantee kDestinationGuarantee{
+    .delivery = "once",
+    .conditions = {
+        "The position is synced to `flexiconnect_cursors` in the same transaction. That does not cover `--restart`, a new data folder, or RabbitMQ "
+        "as the buffer; `upsert=` or a column `message_id TEXT UNIQUE` does.",
+    }};
+
 }  // namespace
 
 const Connector kConnector{
     .schemes = {"sqlite"},
+    .addressing = {.path_is_file = true,
+                   .selectors = {{.option = "table"}, {.option = "query"}, {.option = "cursor", .default_value = "none"}, {.option = "changes"}}},
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
@@ -61,8 +85,12 @@ const Connector kConnector{
     .reset_table = reset_table,
     .claims_path = is_database_path,
     .is_finite = reads_once,
+    .names_one_table = [](const drivers::Endpoint& to) { return !to.option("table").empty(); },
+    .after_restore = after_restore,
     .summary = "Rows of a table or query in an SQLite file, or the changes of several tables",
     .example = "sqlite:shop.db?table=orders",
-    .guarantees = "Order is kept. Each row is read once. Each message is stored once, by a cursor row in its transaction."};
+    .order = "kept",
+    .as_source = kSourceGuarantee,
+    .as_destination = kDestinationGuarantee};
 
 }  // namespace flexi::connectors::sqlite

@@ -172,18 +172,30 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   const bool secure = from.scheme == "syslogs";
   if (!from.path.empty()) return from.wrong("has no path: write syslog://127.0.0.1:5514");
   if (secure && options.protocol == "udp") return from.wrong("TLS requires TCP");
-  FLEXI_TRY(auto address, ListenAddress::of(from, secure ? 6514 : 514, secure, options.listen));
+  FLEXI_TRY(auto address, ListenAddress::of(from, kConnector.default_port(from), secure, options.listen));
   return std::unique_ptr<core::Source>(std::make_unique<SyslogSource>(std::move(address), std::move(options)));
 }
 
+const Guarantee kSourceGuarantee{
+    .delivery = "may miss messages",
+    .conditions = {
+        "Syslog has no acknowledgements: a crash loses the messages that were not yet committed, and a sender may lose those that it sends while "
+        "the port is closed. Use OTLP or a file where that matters.",
+        "A slow or full flow slows TCP senders down. UDP datagrams that do not fit into the socket's buffer are dropped, counted in "
+        "`flexi_source_lost_total`, and reported by an alert; raise `net.core.rmem_max` for bursts.",
+    }};
+
 }  // namespace
 
-const Connector kConnector{.schemes = {"syslog", "syslogs"},
-                           .source = make_source,
-                           .placement = Connector::Placement::host,
-                           .is_open = drivers::tcp::accepts_any_sender,
-                           .summary = "Syslog messages, received over UDP, TCP or TLS",
-                           .example = "syslog://127.0.0.1:5514",
-                           .guarantees = "The order of each connection is kept. Syslog has no acknowledgements, so a crash loses what was not committed yet."};
+const Connector kConnector{
+    .schemes = {"syslog", "syslogs"},
+    .addressing = {.default_ports = {514, 6514}, .selectors = {{.option = "protocol"}}},
+    .source = make_source,
+    .placement = Connector::Placement::host,
+    .is_open = drivers::tcp::accepts_any_sender,
+    .summary = "Syslog messages, received over UDP, TCP or TLS",
+    .example = "syslog://127.0.0.1:5514",
+    .order = "per connection",
+    .as_source = kSourceGuarantee};
 
 }  // namespace flexi::connectors::syslog

@@ -4,7 +4,9 @@
 #include <cmath>
 
 #include "drivers/amqp/wire.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/url_login.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::drivers::amqp {
 
@@ -97,17 +99,11 @@ std::int64_t AmqpOptions::max_attempts_of(std::string_view action) const {
   return own && own->attempts > 0 ? own->attempts : max_attempts;
 }
 
-std::string Endpoint::authority() const { return (host.find(':') != std::string::npos ? "[" + host + "]" : host) + ":" + std::to_string(port); }
+std::string Endpoint::authority() const { return runtime::join_host_port(host, port); }
 
 std::string Endpoint::str() const {
   std::string text = (tls ? "amqps://" : "amqp://") + authority() + "/";
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  if (vhost == "/") return text;
-  for (unsigned char c : vhost) {
-    if (std::isalnum(c) || c == '-' || c == '_' || c == '.' || c == '~') text += static_cast<char>(c);
-    else text.append(1, '%').append(1, kHex[c >> 4]).append(1, kHex[c & 15]);
-  }
-  return text;
+  return vhost == "/" ? text : text + runtime::percent_encode(vhost);
 }
 
 core::Result<Endpoint> parse_url(std::string_view url) {

@@ -4,25 +4,22 @@
 #include <algorithm>
 #include <cctype>
 
-#include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/masked_template.hpp"
-#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/spelling.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/address_secrets.hpp"
+#include "runtime/url/option_fragment.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/query.hpp"
+#include "runtime/url/url_login.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::drivers {
 
 using core::Result;
 
 namespace {
-
-int digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 /// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two queues of one server would be
 /// the same. Of no other: a web address has its secrets there.
@@ -34,17 +31,6 @@ bool is_place(std::string_view scheme, std::string_view option) {
   return std::any_of(std::begin(kPlaces), std::end(kPlaces), [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
 }
 
-/// "%2F" is a slash; what is no such escape stands for itself: people write file names and topics as they are.
-std::string decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? digit(text[i + 1]) : -1, low = high < 0 ? -1 : digit(text[i + 2]);
-    if (low < 0) out += text[i];
-    else out += static_cast<char>(high * 16 + low), i += 2;
-  }
-  return out;
-}
-
 /// Calls `each` with every part of `text` between `separator`s.
 void split(std::string_view text, char separator, auto each) {
   while (!text.empty()) {
@@ -54,9 +40,9 @@ void split(std::string_view text, char separator, auto each) {
   }
 }
 
-void add_option(Endpoint& endpoint, std::string_view option) {
-  const auto equals = std::min(option.find('='), option.size());
-  endpoint.options.emplace_back(decoded(option.substr(0, equals)), decoded(option.substr(std::min(equals + 1, option.size()))));
+void add_options(Endpoint& endpoint, std::string_view query) {
+  while (const auto option = runtime::take_parameter(query))
+    endpoint.options.emplace_back(runtime::percent_decode(option->name), runtime::percent_decode(option->value));
 }
 
 Result<Endpoint> parse_expanded(std::string_view url) {
@@ -65,46 +51,31 @@ Result<Endpoint> parse_expanded(std::string_view url) {
     endpoint.scheme = "file", endpoint.path = endpoint.name = "-";
     return endpoint;
   }
-  const auto colon = url.find(':');
-  const auto scheme = url.substr(0, colon);
+  const auto parts = runtime::split_url(url);
+  const auto scheme = parts.scheme;
   const bool letters = std::all_of(scheme.begin(), scheme.end(), [](unsigned char c) { return std::isalnum(c) || c == '+'; });
-  if (colon == url.npos || scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
+  if (scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
     return core::invalid_argument("\"" + runtime::without_login(url) + "\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   for (char c : scheme) endpoint.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  auto rest = url.substr(colon + 1);
+  add_options(endpoint, parts.query);
   std::string place;
-  if (const auto question = rest.find('?'); question != rest.npos) {
-    split(rest.substr(question + 1), '&', [&](std::string_view option) {
-      const auto equals = std::min(option.find('='), option.size());
-      if (is_place(endpoint.scheme, option.substr(0, equals))) place.append(place.empty() ? "?" : "&").append(option);
-      add_option(endpoint, option);
-    });
-    rest = rest.substr(0, question);
-  }
+  auto query = parts.query;
+  while (const auto option = runtime::take_parameter(query))
+    if (is_place(endpoint.scheme, option->name)) place.append(place.empty() ? "?" : "&").append(option->text);
   endpoint.name = endpoint.scheme + ":";
-  if (rest.starts_with("//")) {
-    rest.remove_prefix(2);
-    endpoint.name += "//";
-    const auto slash = std::min(rest.find('/'), rest.size());
-    auto authority = rest.substr(0, slash);
-    rest.remove_prefix(slash);
-    if (const auto at = authority.rfind('@'); at != authority.npos) {
-      const auto login = authority.substr(0, at);
-      const auto between = std::min(login.find(':'), login.size());
-      endpoint.user = decoded(login.substr(0, between)), endpoint.password = decoded(login.substr(std::min(between + 1, login.size())));
-      authority.remove_prefix(at + 1);
-    }
-    split(authority, ',', [&](std::string_view host) { endpoint.hosts.emplace_back(host); });
-    endpoint.name.append(authority);
+  if (parts.has_authority) {
+    endpoint.user = runtime::percent_decode(parts.user);
+    endpoint.password = runtime::percent_decode(parts.password);
+    split(parts.hosts, ',', [&](std::string_view host) { endpoint.hosts.emplace_back(host); });
+    endpoint.name.append("//").append(parts.hosts);
     if (const auto advice = runtime::advice(runtime::read_login(url)); !advice.empty()) {
       endpoint.name = endpoint.scheme + "://***";  // what was read as the host may be part of the password
       return endpoint.wrong(advice);
     }
-    // "file:///tmp/x" has no host, and its path begins with the slash.
-    if (!authority.empty() && !rest.empty()) endpoint.name += '/', rest.remove_prefix(1);
   }
-  endpoint.name.append(rest).append(place);
-  endpoint.path = decoded(rest);
+  endpoint.name.append(parts.path).append(place);
+  // "file:///tmp/x" has no host, and its path begins with the slash.
+  endpoint.path = runtime::percent_decode(parts.path.substr(parts.hosts.empty() || parts.path.empty() ? 0 : 1));
   return endpoint;
 }
 
@@ -114,7 +85,7 @@ Result<Endpoint> parse_with_fragment(std::string_view url) {
   FLEXI_TRY(auto endpoint, parse_expanded(url.substr(0, fragment)));
   if (!endpoint.scheme.starts_with("http")) return endpoint;
   for (auto& option : endpoint.options) option.first.insert(0, "?");
-  split(fragment == url.npos ? "" : url.substr(fragment + 1), '&', [&](std::string_view option) { add_option(endpoint, option); });
+  if (fragment != url.npos) add_options(endpoint, url.substr(fragment + 1));
   return endpoint;
 }
 
@@ -173,10 +144,8 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
 
 std::vector<std::string> Endpoint::hosts_or(std::string_view host, std::uint16_t port) const {
   auto all = hosts.empty() ? std::vector<std::string>{std::string(host)} : hosts;
-  for (auto& one : all) {
-    const auto bracket = one.rfind(']');  // of an IPv6 address
-    if (one.find(':', bracket == one.npos ? 0 : bracket) == one.npos) one += ":" + std::to_string(port);
-  }
+  for (auto& one : all)
+    if (!runtime::split_host_port(one).port) one += ":" + std::to_string(port);
   return all;
 }
 

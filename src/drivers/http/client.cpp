@@ -10,6 +10,7 @@
 #include "drivers/http/libcurl.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::drivers::http {
 
@@ -106,10 +107,10 @@ class Client::Transfer {
     const auto& url = request_.url;
     if (!(url.starts_with("http://") || url.starts_with("https://")) || has_control_character(url) || url.find_first_of(" \t") != url.npos)
       return core::invalid_argument("the address must be an http:// or https:// URL without spaces");
-    const auto path = std::min(url.find_first_of("/?", url.find("://") + 3), url.size());
-    set(CURLOPT_URL, url.substr(0, path).c_str());
+    const auto parts = runtime::split_url(url);
+    set(CURLOPT_URL, std::string(parts.origin).c_str());
     // Apart from the URL, which libcurl would normalise.
-    set(CURLOPT_REQUEST_TARGET, ((url[path] == '/' ? "" : "/") + url.substr(path)).c_str());
+    set(CURLOPT_REQUEST_TARGET, parts.request_target().c_str());
     set(CURLOPT_CUSTOMREQUEST, request_.method.c_str());
     return core::ok();
   }

@@ -89,8 +89,6 @@ class Client {
   std::unique_ptr<Transfer> transfer_;
 };
 
-/// Encodes all but letters, digits, "-._~" and `keep`, in upper-case hexadecimal. Source: RFC 3986 section 2.3
-std::string percent_encode(std::string_view text, std::string_view keep = {});
 /// "Basic …". Source: RFC 7617
 std::string basic_authorization(const std::string& user, const std::string& password);
 

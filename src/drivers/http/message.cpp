@@ -66,17 +66,6 @@ core::Error Response::error(std::string_view reason) const {
           .status = status};
 }
 
-std::string percent_encode(std::string_view text, std::string_view keep) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF", kUnreserved = "-._~";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte < 0x80 && std::isalnum(byte)) || kUnreserved.find(c) != text.npos || keep.find(c) != text.npos) out += c;
-    else out.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-  }
-  return out;
-}
-
 std::string basic_authorization(const std::string& user, const std::string& password) { return "Basic " + runtime::base64_encode(user + ":" + password); }
 
 }  // namespace flexi::drivers::http

@@ -10,7 +10,9 @@
 
 #include "drivers/postgres/libpq.hpp"
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/query.hpp"
+#include "runtime/url/url_login.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::drivers::postgres {
 
@@ -40,16 +42,14 @@ bool means_nothing_here(std::string_view keyword) {
 }
 
 std::string without_meaningless_in_url(const std::string& url) {
-  const auto query = url.find('?');
-  if (query == url.npos) return url;
+  auto query = runtime::split_url(url).query;
   std::string kept;
-  for (std::size_t at = query + 1; at <= url.size();) {
-    const auto end = std::min(url.find('&', at), url.size());
-    const auto part = url.substr(at, end - at);
-    if (!means_nothing_here(part.substr(0, part.find('=')))) kept += (kept.empty() ? "?" : "&") + part;
-    at = end + 1;
+  bool has_meaningless = false;
+  while (const auto parameter = runtime::take_parameter(query)) {
+    if (means_nothing_here(parameter->name)) has_meaningless = true;
+    else kept.append(kept.empty() ? "?" : "&").append(parameter->text);
   }
-  return url.substr(0, query) + kept;
+  return has_meaningless ? std::string(runtime::without_query(url)) + kept : url;  // libpq allows "?&" in a password
 }
 
 bool is_url(const std::string& dsn) { return dsn.starts_with("postgresql://") || dsn.starts_with("postgres://"); }

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "drivers/sqlite/library.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::drivers::sqlite {
 
@@ -132,12 +133,7 @@ core::Result<void> Connection::execute(const std::string& sql) {
 
 core::Result<void> Connection::copy_to(const std::string& path) {
   // Nobody else knows the new file, and many a network file system can't lock it. Source: https://sqlite.org/uri.html, https://sqlite.org/vfs.html section 2.1
-  std::string uri = "file://";
-  for (const char c : std::filesystem::absolute(path).string()) {
-    if (c == '%' || c == '?' || c == '#') uri += c == '%' ? "%25" : c == '?' ? "%3f" : "%23";
-    else uri += c;
-  }
-  uri += "?vfs=unix-none";
+  const auto uri = "file://" + runtime::percent_encode_only(std::filesystem::absolute(path).string(), "%?#") + "?vfs=unix-none";
   auto copy = use("VACUUM INTO ?1");
   copy.bind(1, std::string_view(uri));
   return copy.run();

@@ -2,9 +2,9 @@
 #include "drivers/wire/caller.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/caller_name.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::drivers::wire {
 
@@ -17,11 +17,9 @@ bool is_visible_ascii(unsigned char c) { return c > 0x20 && c < 0x7f; }
 std::string with_minimal_escapes(std::string_view encoded) {
   std::string text;
   while (!encoded.empty()) {
-    unsigned char byte = 0;
-    const bool is_escape =
-        encoded.size() >= 3 && encoded.front() == '%' && std::from_chars(encoded.data() + 1, encoded.data() + 3, byte, 16).ptr == encoded.data() + 3;
-    const bool decodes = is_escape && is_visible_ascii(byte) && byte != '%';
-    text += decodes ? static_cast<char>(byte) : encoded.front();
+    const auto byte = runtime::leading_escape(encoded).value_or('%');
+    const bool decodes = byte != '%' && is_visible_ascii(static_cast<unsigned char>(byte));
+    text += decodes ? byte : encoded.front();
     encoded.remove_prefix(decodes ? 3 : 1);
   }
   return text;

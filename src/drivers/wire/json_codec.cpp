@@ -10,6 +10,7 @@
 #include "runtime/text/compact_json.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_fault.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::drivers::wire {
 
@@ -95,10 +96,7 @@ using Names = std::span<const std::string_view>;
 /// A name as it may stand in a header: what is not plain as %XX.
 void append_plain(std::string& out, std::string_view name) {
   constexpr std::size_t kLongest = 60;
-  for (unsigned char c : name.substr(0, kLongest)) {
-    if (std::isalnum(c) || c == '_' || c == '-' || c == '.' || c == '$') out += static_cast<char>(c);
-    else out.append({'%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15]});
-  }
+  out += runtime::percent_encode_if(name.substr(0, kLongest), [](unsigned char c) { return !std::isalnum(c) && c != '_' && c != '-' && c != '.' && c != '$'; });
 }
 
 /// Notes the fields of `object` that are not `known`.

@@ -6,6 +6,7 @@
 
 #include "formats/avro/numbers.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::formats::avro {
 
@@ -16,7 +17,7 @@ namespace {
 constexpr std::chrono::seconds kRegistryTimeout{4};
 constexpr std::size_t kMaxReferences = 256;
 
-std::string subject_path(std::string_view subject) { return "/subjects/" + drivers::http::percent_encode(subject); }
+std::string subject_path(std::string_view subject) { return "/subjects/" + runtime::percent_encode(subject); }
 
 }  // namespace
 
@@ -76,7 +77,7 @@ Result<std::unique_ptr<RegistryClient::Answer>> RegistryClient::request(const st
 
 Result<void> RegistryClient::fetch_references(const JsonValue& answer, References& references) {
   for (const auto& reference : answer["references"]) {
-    const auto path = subject_path(reference["subject"].text) + "/versions/" + drivers::http::percent_encode(reference["version"].text);
+    const auto path = subject_path(reference["subject"].text) + "/versions/" + runtime::percent_encode(reference["version"].text);
     if (!references.paths.insert(path).second) continue;
     FLEXI_TRY(const auto found, request(path));
     if (!found) return core::invalid_argument(name_ + " lacks the referenced schema " + path);

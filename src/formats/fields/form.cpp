@@ -2,7 +2,6 @@
 // Source: the URL Standard, section 5.1; RFC 7578
 
 #include <algorithm>
-#include <charconv>
 #include <deque>
 #include <optional>
 #include <vector>
@@ -11,25 +10,12 @@
 #include "formats/fields/factories.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/query.hpp"
 
 namespace flexi::formats::fields {
 
 namespace {
-
-/// A percent sign without two hex digits stays.
-std::string form_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned byte = 0;
-    if (text[at] == '%' && at + 2 < text.size() && std::from_chars(&text[at + 1], text.data() + at + 3, byte, 16).ptr == text.data() + at + 3) {
-      out += static_cast<char>(byte);
-      at += 2;
-    } else {
-      out += text[at] == '+' ? ' ' : text[at];
-    }
-  }
-  return out;
-}
 
 /// Removes the text up to the separator, and the separator.
 std::string_view take_until(std::string_view& text, std::string_view separator) {
@@ -89,11 +75,9 @@ class FormFields final : public FieldParser {
   core::Result<void> read_urlencoded(std::string_view text) {
     const bool is_json = (text.starts_with('{') || text.starts_with('[')) && runtime::is_json(text);
     if (is_json || (!text.empty() && text.find('=') == text.npos)) return core::invalid_argument("is not a form, such as name=Ada&city=London");
-    while (!text.empty()) {
-      auto pair = take_until(text, "&");
-      if (pair.empty()) continue;
-      const auto& name = decoded_.emplace_back(form_decoded(take_until(pair, "=")));
-      cells_.push_back({.name = name, .text = decoded_.emplace_back(form_decoded(pair))});
+    while (const auto field = runtime::take_parameter(text)) {
+      const auto& name = decoded_.emplace_back(runtime::form_decode(field->name));
+      cells_.push_back({.name = name, .text = decoded_.emplace_back(runtime::form_decode(field->value))});
     }
     return core::ok();
   }

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "runtime/config/address_secrets.hpp"
+#include "runtime/url/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/config/address_secrets.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/config_fields.hpp"
 #include "runtime/config/references.hpp"
+#include "runtime/url/address_secrets.hpp"
 
 namespace flexi::runtime {
 

@@ -5,8 +5,10 @@
 #include <cctype>
 #include <cstdlib>
 
-#include "runtime/config/option_fragment.hpp"
 #include "runtime/text/text_file.hpp"
+#include "runtime/url/option_fragment.hpp"
+#include "runtime/url/percent_coding.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::runtime {
 
@@ -27,15 +29,6 @@ Result<std::string> value_of_reference(const std::string& name) {
   return std::string(value);
 }
 
-std::string url_encoded(std::string_view text) {
-  std::string out;
-  for (const unsigned char c : text) {
-    if (std::isalnum(c) || c == '-' || c == '_' || c == '.' || c == '~') out += static_cast<char>(c);
-    else out.append({'%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15]});
-  }
-  return out;
-}
-
 /// @param encodes_at whether the value of the reference at this position is percent-encoded
 Result<std::string> expand_each(std::string_view text, std::vector<std::string>* values, auto encodes_at) {
   std::string out;
@@ -46,7 +39,7 @@ Result<std::string> expand_each(std::string_view text, std::vector<std::string>*
     } else if (rest.starts_with("${")) {
       const auto close = rest.find('}');
       FLEXI_TRY(auto value, value_of_reference(std::string(close == rest.npos ? "" : rest.substr(2, close - 2))));
-      if (encodes_at(at)) value = url_encoded(value);
+      if (encodes_at(at)) value = percent_encode(value);
       if (values) values->push_back(value);
       out += value, at += close + 1;
     } else {
@@ -54,15 +47,6 @@ Result<std::string> expand_each(std::string_view text, std::vector<std::string>*
     }
   }
   return out;
-}
-
-/// The positions of its first character and after its '@'; equal if there is none.
-std::pair<std::size_t, std::size_t> login_range(std::string_view address) {
-  const auto scheme = address.find("://");
-  if (scheme == address.npos) return {};
-  const auto begin = scheme + 3, path = find_outside_references(address, "/?", begin);
-  const auto at = address.substr(0, path).rfind('@');
-  return {begin, at == address.npos || at < begin ? begin : at + 1};
 }
 
 }  // namespace
@@ -80,15 +64,15 @@ Result<std::string> expand_references(std::string_view text, std::vector<std::st
 }
 
 Result<std::string> expand_address(std::string_view address, std::vector<std::string>* values) {
-  const auto login = login_range(address);
-  const auto query = std::min(find_outside_references(address, "?"), find_option_fragment(address));
-  return expand_each(address, values, [&](std::size_t at) { return (at >= login.first && at < login.second) || at > query; });
+  const auto parts = split_unexpanded_url(address);
+  const auto login = parts.authority_offset();
+  const auto query = std::min(parts.origin.size() + parts.path.size(), find_option_fragment(address));
+  return expand_each(address, values, [&](std::size_t at) { return (at >= login && at < login + parts.login.size()) || at > query; });
 }
 
 std::string name_of_address(std::string_view address) {
-  address = address.substr(0, find_option_fragment(address));
-  const auto [begin, end] = login_range(address);
-  return std::string(address.substr(0, find_outside_references(address, "?"))).erase(begin, end - begin);
+  const auto parts = split_unexpanded_url(address.substr(0, find_option_fragment(address)));
+  return parts.origin_without_login().append(parts.path);
 }
 
 }  // namespace flexi::runtime

@@ -3,6 +3,7 @@
 
 #include "core/key_store.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::services::access {
 
@@ -14,12 +15,7 @@ constexpr std::size_t kMaxEncodedEmailBytes = 990;
 
 /// Printable ASCII, so that every transport can carry it. Empty if it is too long.
 std::string encode_email(std::string_view email) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string text;
-  for (const unsigned char c : email) {
-    if (c > ' ' && c < 0x7f && c != '%') text += static_cast<char>(c);
-    else text.append({'%', kDigits[c >> 4], kDigits[c & 15]});
-  }
+  const auto text = runtime::percent_encode_if(email, [](unsigned char c) { return c <= ' ' || c >= 0x7f || c == '%'; });
   return text.size() <= kMaxEncodedEmailBytes ? text : std::string();
 }
 

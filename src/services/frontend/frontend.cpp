@@ -8,18 +8,12 @@
 #include <string_view>
 
 #include "embedded_files.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::services::frontend {
 namespace {
 
 constexpr std::string_view kBrokerPlaceholder = R"(<meta name="broker-url" content="">)";
-
-/// "https://broker.example:8080" of "https://broker.example:8080/path".
-std::string_view origin_of(std::string_view url) {
-  auto host = url.find("://");
-  if (host == url.npos) return {};
-  return url.substr(0, url.find('/', host + 3));
-}
 
 /// Scripts come from this server only, and nothing may frame the page. Styles allow inline ones for one reason: a mail
 /// is shown in a sandboxed srcdoc frame, which inherits this policy (as a blob: or data: frame would), and a mail's CSS
@@ -29,7 +23,7 @@ std::string page_policy(std::string_view broker_url) {
   std::string policy =
       "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
       "frame-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; connect-src 'self'";
-  if (!broker_url.empty()) policy.append(" ").append(origin_of(broker_url));
+  if (!broker_url.empty()) policy.append(" ").append(runtime::split_url(broker_url).origin);
   return policy;
 }
 
@@ -70,7 +64,7 @@ runtime::Problems FrontEndOptions::validate() const {
   // The value goes into an HTML attribute and a header, so only characters that mean nothing there are let in.
   auto harmless = [](unsigned char c) { return std::isalnum(c) || std::string_view("-._~:/[]%").find(static_cast<char>(c)) != std::string_view::npos; };
   bool scheme = broker_url.starts_with("http://") || broker_url.starts_with("https://");
-  if (scheme && origin_of(broker_url).size() > broker_url.find("://") + 3 && std::ranges::all_of(broker_url, harmless)) return {};
+  if (scheme && !runtime::split_url(broker_url).hosts.empty() && std::ranges::all_of(broker_url, harmless)) return {};
   return {{"broker_url", "must be an address such as http://localhost:8080 or https://broker.example.com/api, without query or fragment"}};
 }
 

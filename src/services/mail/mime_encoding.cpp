@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "runtime/text/base64.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::services::mail {
 
@@ -128,9 +129,8 @@ std::string encode_parameter(std::string_view name, std::string_view value) {
   for (char c : value) {
     const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' || c == '_';
     if (piece.size() + 3 > kMaxValue) flush();
-    const auto byte = static_cast<unsigned char>(c);
     if (plain) piece += c;
-    else piece.append({'%', kHex[byte >> 4], kHex[byte & 15]});
+    else piece += runtime::percent_escape(c);
   }
   flush();
   return out;
@@ -146,16 +146,11 @@ std::string decode_parameter(std::string_view name, std::string_view header) {
     for (std::size_t i = 0; i < text.size() && text[i] != '"'; ++i) value += text[i] == '\\' && i + 1 < text.size() ? text[++i] : text[i];
     return value;
   }
-  const auto digit = [](char c) { return std::string_view(kHex).find(c); };
   for (std::size_t piece = 0;; ++piece) {
     auto text = behind("*" + std::to_string(piece) + (piece == 0 ? "*=UTF-8''" : "*="));
     text = text.substr(0, text.find(';'));
     if (text.empty()) return value;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-      const bool encoded = text[i] == '%' && i + 2 < text.size() && digit(text[i + 1]) < 16 && digit(text[i + 2]) < 16;
-      value += encoded ? static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2])) : text[i];
-      if (encoded) i += 2;
-    }
+    value += runtime::percent_decode(text);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "runtime/config/typed_values.hpp"
+#include "runtime/url/percent_coding.hpp"
 #include "services/mail/template_links.hpp"
 #include "services/mail/text_edits.hpp"
 
@@ -15,8 +16,6 @@ namespace flexi::services::mail {
 namespace {
 
 using ctemplate::ExpandEmitter;
-
-bool is_hex(char c) { return std::isxdigit(static_cast<unsigned char>(c)) != 0; }
 
 /// The scheme of an address as a browser reads it, in lower case; empty: it has none. Source: URL Standard section 4.4
 std::string scheme_of(std::string_view address) {
@@ -51,14 +50,13 @@ class Encoded final : public ctemplate::TemplateModifier {
  public:
   explicit Encoded(std::string_view plain) : plain_(plain) {}
   void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData*, ExpandEmitter* out, const std::string&) const override {
-    constexpr std::string_view kHex = "0123456789ABCDEF";
     for (std::size_t i = 0; i < size; ++i) {
       const auto c = static_cast<unsigned char>(in[i]);
-      const bool encoded = c == '%' && i + 2 < size && is_hex(in[i + 1]) && is_hex(in[i + 2]);
+      const bool encoded = runtime::leading_escape({in + i, size - i}).has_value();
       const bool letter = c < 0x80 && std::isalnum(c);
       if (c == '&' && plain_.find('&') != std::string_view::npos) out->Emit("&amp;");
       else if (encoded || letter || plain_.find(in[i]) != std::string_view::npos) out->Emit(in[i]);
-      else out->Emit(std::string{'%', kHex[c >> 4], kHex[c & 15]});
+      else out->Emit(runtime::percent_escape(in[i]));
     }
   }
 

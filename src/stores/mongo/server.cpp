@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "drivers/mongo/libmongoc.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/url_login.hpp"
 
 namespace flexi::stores::mongo {
 

@@ -5,6 +5,7 @@
 
 #include "core/timestamp.hpp"
 #include "drivers/wire/caller.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::transports::grpc {
 
@@ -18,12 +19,6 @@ constexpr Names kNames{.key = keys::kIdempotencyKey,
                        .message = "the message",
                        .token = "the metadata authorization: Bearer <administrator's token>"};
 
-/// "192.0.2.1" of "192.0.2.1:4711", "::1" of "[::1]:4711".
-std::string_view host_of(std::string_view peer) {
-  peer = peer.substr(0, std::min(peer.rfind(':'), peer.size()));
-  return peer.starts_with('[') && peer.ends_with(']') ? peer.substr(1, peer.size() - 2) : peer;
-}
-
 /// Of a proxy: the peer is not who asks.
 bool is_of_a_proxy(std::string_view key) { return key == "forwarded" || key == "via" || key == "x-real-ip" || key.starts_with("x-forwarded-"); }
 
@@ -32,7 +27,7 @@ bool is_of_a_proxy(std::string_view key) { return key == "forwarded" || key == "
 /// No page of a browser speaks gRPC's HTTP/2, so the peer's address says enough.
 Claims claims_of(const ServerCall& call) {
   const auto& context = call.context();
-  Claims claims{.names = kNames, .address = host_of(call.peer()), .trace = context.trace, .latest = context.deadline};
+  Claims claims{.names = kNames, .address = runtime::split_host_port(call.peer()).host, .trace = context.trace, .latest = context.deadline};
   bool forwarded = false;
   const auto& metadata = call.metadata();
   for (std::size_t i = 0; i < metadata.size(); ++i) {

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "runtime/text/gzip.hpp"
+#include "runtime/url/percent_coding.hpp"
 #include "transports/grpc/client_connection.hpp"
 
 namespace flexi::transports::grpc {
@@ -71,7 +72,7 @@ void ClientCall::header(std::string_view name, std::string_view value) {
   header_bytes_ += name.size() + value.size() + 32;
   if (header_bytes_ > static_cast<std::size_t>(connection_->options().max_header_bytes)) return;
   if (name == "grpc-status") code_ = code_from_wire(value);
-  else if (name == "grpc-message") result_.status.message = percent_decode(value);
+  else if (name == "grpc-message") result_.status.message = runtime::percent_decode(value);
   else if (name == "grpc-status-details-bin") result_.status.details = base64_decode(value).value_or("");
   else if (name == ":status") std::from_chars(value.data(), value.data() + value.size(), http_status_);
   else if (name == "content-type") grpc_type_ = is_grpc_content_type(value);

@@ -3,6 +3,8 @@
 
 #include <charconv>
 
+#include "runtime/url/percent_coding.hpp"
+
 namespace flexi::transports::grpc {
 
 using core::ErrorKind;
@@ -84,29 +86,7 @@ Code code_from_reset(std::uint32_t http2_error) {
 }
 
 std::string percent_encode(std::string_view message) {
-  constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(message.size());
-  for (unsigned char c : message) {
-    if (c >= 0x20 && c <= 0x7e && c != '%') out += static_cast<char>(c);
-    else (out += '%', out += kHex[c >> 4], out += kHex[c & 15]);
-  }
-  return out;
-}
-
-std::string percent_decode(std::string_view text) {
-  const auto digit = [](char c) { return c >= '0' && c <= '9' ? c - '0' : c >= 'A' && c <= 'F' ? c - 'A' + 10 : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1; };
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && digit(text[i + 1]) >= 0 && digit(text[i + 2]) >= 0) {
-      out += static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2]));
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
-  return out;
+  return runtime::percent_encode_if(message, [](unsigned char c) { return c < 0x20 || c > 0x7e || c == '%'; });
 }
 
 }  // namespace flexi::transports::grpc

@@ -59,7 +59,5 @@ Code code_from_http(int status);
 Code code_from_reset(std::uint32_t http2_error);
 /// Percent-encoding of grpc-message: all but space to '~' without '%'.
 std::string percent_encode(std::string_view message);
-/// Invalid escapes stay as they are, as the protocol asks.
-std::string percent_decode(std::string_view text);
 
 }  // namespace flexi::transports::grpc

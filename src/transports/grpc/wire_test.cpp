@@ -5,6 +5,7 @@
 
 #include <cstring>
 
+#include "runtime/url/percent_coding.hpp"
 #include "transports/grpc/allowance.hpp"
 #include "transports/grpc/fields.hpp"
 #include "transports/grpc/options.hpp"
@@ -50,9 +51,9 @@ TEST(Base64, RoundTripsWithAndWithoutPadding) {
 TEST(StatusMessage, IsPercentEncoded) {
   EXPECT_EQ(percent_encode("plain text ~"), "plain text ~");
   EXPECT_EQ(percent_encode("100%\n\xc3\xa9"), "100%25%0A%C3%A9");
-  EXPECT_EQ(percent_decode("100%25%0A%C3%a9"), "100%\n\xc3\xa9");
-  for (auto odd : {"%", "%2", "%zz", "100% sure", "%%41"}) EXPECT_EQ(percent_encode(percent_decode(odd)).empty(), false);
-  EXPECT_EQ(percent_decode("100% sure%"), "100% sure%");
+  EXPECT_EQ(runtime::percent_decode("100%25%0A%C3%a9"), "100%\n\xc3\xa9");
+  for (auto odd : {"%", "%2", "%zz", "100% sure", "%%41"}) EXPECT_EQ(percent_encode(runtime::percent_decode(odd)).empty(), false);
+  EXPECT_EQ(runtime::percent_decode("100% sure%"), "100% sure%");
 }
 
 TEST(Codes, AreMappedBothWays) {

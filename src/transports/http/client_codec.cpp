@@ -10,6 +10,7 @@
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/http/response.hpp"
 #include "transports/http/routes.hpp"
@@ -29,7 +30,7 @@ void append_path(std::string& out, std::string_view action) {
   } else if (action == actions::kMail) {
     out += "/send";
   } else {
-    out.append("/actions/").append(percent_encode(action));
+    out.append("/actions/").append(runtime::percent_encode(action));
   }
 }
 

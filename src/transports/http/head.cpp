@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "core/message_id.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::transports::http {
 
@@ -48,18 +49,16 @@ bool split_target(std::string_view target, Head& head) {
   if (target == "*" && head.method == Method::options) return head.path = target, true;
   for (std::string_view scheme : {"http://", "https://"})
     if (target.size() > scheme.size() && beast::iequals(target.substr(0, scheme.size()), scheme)) {
-      target.remove_prefix(scheme.size());
-      const auto slash = std::min(target.find_first_of("/?"), target.size());
-      head.host = target.substr(0, slash);  // goes before the Host header. Source: RFC 9112 section 3.2.2
-      target.remove_prefix(slash);
+      const auto absolute = runtime::split_url(target);
+      head.host = absolute.authority;  // goes before the Host header. Source: RFC 9112 section 3.2.2
+      target = absolute.target;
       if (target.empty()) target = "/";
       break;
     }
   if (!target.starts_with('/')) return false;
-  target = target.substr(0, std::min(target.find('#'), target.size()));
-  const auto question = std::min(target.find('?'), target.size());
-  head.path = target.substr(0, question);
-  head.query = target.substr(std::min(question + 1, target.size()));
+  const auto parts = runtime::split_url(target.substr(0, target.find('#')));
+  head.path = parts.path;
+  head.query = parts.query;
   return true;
 }
 

@@ -8,6 +8,7 @@
 #include "core/record.hpp"
 #include "runtime/net/origin_names.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/query.hpp"
 #include "transports/http/routes.hpp"
 
 namespace flexi::transports::http {
@@ -32,12 +33,10 @@ core::Result<HookQuery> read_hook_query(const HookRequest& request, std::span<co
   std::map<std::string, std::string> stored;  // by the name for origin()
   runtime::JsonWriter message;
   message.begin_object();
-  for (auto rest = request.query; !rest.empty();) {
-    const auto pair = rest.substr(0, rest.find('&'));
-    rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
-    if (pair.empty()) continue;
-    const auto equals = std::min(pair.find('='), pair.size());
-    const auto name = percent_decode(pair.substr(0, equals), true);
+  auto rest = request.query;
+  while (const auto field = runtime::take_parameter(rest)) {
+    const auto pair = field->text;
+    const auto name = percent_decode(field->name, true);
     auto origin_name = std::string(runtime::net::kQueryOrigin) + name.value_or("");
     if (runtime::net::is_credential_origin(origin_name)) {
       if (result.warning.empty()) result.warning = "the hook neither checks nor stores " + quoted_query_field(pair) + ", which looks like a credential";
@@ -48,7 +47,7 @@ core::Result<HookQuery> read_hook_query(const HookRequest& request, std::span<co
         result.warning = "the hook drops " + quoted_query_field(pair) + ": read it with origin('query.NAME'), or list it in hook_keep";
       continue;
     }
-    const auto value = percent_decode(pair.substr(std::min(equals + 1, pair.size())), true);
+    const auto value = percent_decode(field->value, true);
     if (!name || !value) return core::invalid_argument(quoted_query_field(pair) + " must be UTF-8 with valid %XX escapes");
     if (!stored.emplace(std::move(origin_name), *value).second) return core::invalid_argument(quoted_query_field(pair) + " is repeated: send each field once");
     if (request.is_get) message.field(*name, *value);

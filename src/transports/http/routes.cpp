@@ -5,6 +5,7 @@
 
 #include "core/request.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::transports::http {
 
@@ -100,13 +101,6 @@ std::string_view without_last_slash(std::string_view path) {
   return path;
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 }  // namespace
 
 Method method_from(std::string_view token) {
@@ -161,35 +155,9 @@ bool is_contract_call(Target target) {
   return target == Target::hit || target == Target::handle || target == Target::log_grpc || target == Target::contract || target == Target::action;
 }
 
-std::string percent_encode(std::string_view text) {
-  std::string out;
-  for (unsigned char c : text) {
-    if (std::isalnum(c) || c == '-' || c == '_' || c == '.' || c == '~') out += static_cast<char>(c);
-    else out.append({'%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15]});
-  }
-  return out;
-}
-
 std::optional<std::string> percent_decode(std::string_view text, bool query) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '+' && query) {
-      out += ' ';
-    } else if (text[i] == '%') {
-      const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-      const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-      if (high < 0 || low < 0 || (high == 0 && low == 0)) return std::nullopt;
-      out += static_cast<char>(high << 4 | low);
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
-  std::string quoted;
-  runtime::append_json_string(quoted, out);
-  // append_json_string replaces what is not UTF-8; text that was valid is found again.
-  if (quoted.find("\xEF\xBF\xBD") != quoted.npos && out.find("\xEF\xBF\xBD") == out.npos) return std::nullopt;
+  auto out = query ? runtime::form_decode(text) : runtime::percent_decode(text);
+  if (runtime::has_broken_escape(text) || out.find('\0') != out.npos || !runtime::is_utf8(out)) return std::nullopt;
   return out;
 }
 

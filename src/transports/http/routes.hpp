@@ -55,8 +55,6 @@ bool is_open_to_pages(Target target);
 /// True for the calls of the contract's table: its own statuses and CORS hold there.
 bool is_contract_call(Target target);
 
-/// All but letters, digits and "-._~" as %XX. Source: RFC 3986 section 2.3
-std::string percent_encode(std::string_view text);
 /// %XX decoded; '+' is a space only where `query` says so.
 /// @return none for a broken escape, a NUL or invalid UTF-8
 std::optional<std::string> percent_decode(std::string_view text, bool query);

@@ -4,6 +4,7 @@
 #include <boost/beast/core/string.hpp>
 
 #include "runtime/net/address.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::transports::http {
 
@@ -16,12 +17,6 @@ constexpr std::string_view kAllowedHeaders =
 
 bool same_text(std::string_view a, std::string_view b) { return boost::beast::iequals(a, b); }
 
-/// "example.com" of "example.com:8080", "::1" of "[::1]:8080".
-std::string_view host_without_port(std::string_view host) {
-  if (host.starts_with('[')) return host.substr(1, std::min(host.find(']'), host.size()) - 1);
-  return host.substr(0, std::min(host.rfind(':'), host.size()));
-}
-
 bool is_loopback_name(std::string_view host) {
   if (same_text(host, "localhost")) return true;
   boost::system::error_code ec;
@@ -30,8 +25,8 @@ bool is_loopback_name(std::string_view host) {
 }
 
 std::string_view authority_of(std::string_view origin) {
-  const auto scheme = origin.find("://");
-  return scheme == origin.npos ? std::string_view() : origin.substr(scheme + 3);
+  const auto parts = runtime::split_url(origin);
+  return parts.target.empty() ? parts.authority : std::string_view();
 }
 
 }  // namespace
@@ -54,7 +49,7 @@ core::Result<From> judge(const AdminRules& rules, const House& house, const Aske
   if (asker.origin.empty() && same_text(asker.fetch_site, "cross-site") && !same_text(asker.fetch_mode, "navigate"))
     return core::permission_denied("administration is not open to other sites");
   if (asker.forwarded || !runtime::net::is_loopback(asker.peer)) return From::elsewhere;
-  const auto host = host_without_port(asker.host);
+  const auto host = runtime::split_host_port(asker.host).host;
   if (host.empty() || is_loopback_name(host) || same_text(host, rules.own_host)) return From::here;
   if (house.token_always || bearer_of(asker.authorization).data()) return From::elsewhere;  // the token decides
   const auto reason = "administration is not open under the name " + std::string(host.substr(0, 253)) + " (Host header): on this machine use localhost or 127.0.0.1, or ";

@@ -7,6 +7,7 @@
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/url/query.hpp"
 #include "transports/driver_names.hpp"
 
 namespace flexi::transports::http {
@@ -129,14 +130,9 @@ core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, co
   runtime::JsonWriter json;
   json.begin_object();
   auto query = head.query;
-  while (!query.empty()) {
-    const auto end = std::min(query.find('&'), query.size());
-    const auto pair = query.substr(0, end);
-    query.remove_prefix(std::min(end + 1, query.size()));
-    if (pair.empty()) continue;
-    const auto equals = std::min(pair.find('='), pair.size());
-    auto name = percent_decode(pair.substr(0, equals), true);
-    auto value = percent_decode(pair.substr(std::min(equals + 1, pair.size())), true);
+  while (const auto parameter = runtime::take_parameter(query)) {
+    auto name = percent_decode(parameter->name, true);
+    auto value = percent_decode(parameter->value, true);
     if (!name || !value) return core::invalid_argument("query parameters must be valid UTF-8 with valid %XX escapes");
     // Proxies write it to their logs.
     if (*name == "password" || *name == "current_password") return core::invalid_argument("password belongs into the body, not into the URL");

@@ -7,6 +7,7 @@
 #include <boost/beast/http/write.hpp>
 
 #include "runtime/net/address.hpp"
+#include "runtime/url/url_parts.hpp"
 #include "transports/ws/ws.hpp"
 
 namespace flexi::transports::ws {
@@ -28,9 +29,9 @@ std::string_view view(boost::beast::string_view text) { return {text.data(), tex
 
 /// What a library says of itself that copies browsers. Under another name than these any page could say so, once that name leads here.
 bool is_own_origin(std::string_view origin, std::string_view host) {
-  const auto scheme = origin.find("://");
-  const auto name = host.substr(0, host.rfind(':'));
-  return scheme != origin.npos && origin.substr(scheme + 3) == host && (name == "localhost" || name == "127.0.0.1" || name == "[::1]");
+  const auto parts = runtime::split_url(origin);
+  const auto name = runtime::split_host_port(host).host;
+  return parts.authority == host && parts.target.empty() && (name == "localhost" || name == "127.0.0.1" || name == "::1");
 }
 
 /// Programs on this machine administer without a token; a browser's page may be anybody's, and so may what a proxy hands on.

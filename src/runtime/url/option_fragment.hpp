@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <algorithm>
 #include <string_view>
 
 #include "runtime/config/references.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::runtime {
 
@@ -12,8 +12,8 @@ namespace flexi::runtime {
 /// @return the position of that '#'; npos if there is none, or it is not followed by an option
 inline std::size_t find_option_fragment(std::string_view address) {
   if (!address.starts_with("http") && !address.starts_with("${")) return address.npos;
-  const auto login_end = address.substr(0, find_outside_references(address, "/?", std::min(address.find("://"), address.size()) + 3)).rfind('@');
-  const auto hash = find_outside_references(address, "#", login_end == address.npos ? 0 : login_end);
+  const auto parts = split_unexpanded_url(address);
+  const auto hash = find_outside_references(address, "#", parts.login.empty() ? 0 : parts.authority_offset() + parts.login.size());
   const auto name_end = hash == address.npos ? hash : address.find_first_of("=/?", hash);
   return name_end != address.npos && address[name_end] == '=' ? hash : address.npos;
 }

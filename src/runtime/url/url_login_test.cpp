@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/url_login.hpp"
 
 #include <gtest/gtest.h>
 

@@ -12,4 +12,7 @@ namespace flexi::runtime {
 /// @param secrets if set, receives those values
 std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets = nullptr);
 
+/// A database's address with references such as ${PREFIX_PASSWORD} in place of its passwords, for a command that is shown.
+std::string with_password_references(std::string address, const std::string& prefix);
+
 }  // namespace flexi::runtime

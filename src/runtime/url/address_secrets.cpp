@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/config/address_secrets.hpp"
+#include "runtime/url/address_secrets.hpp"
 
 #include <algorithm>
 #include <cctype>
 
 #include "runtime/config/masked_template.hpp"
-#include "runtime/config/option_fragment.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/option_fragment.hpp"
+#include "runtime/url/url_login.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::runtime {
 
@@ -26,11 +27,11 @@ bool names_credential(std::string_view parameter) {
 }
 
 std::string mask_plain_address(std::string_view address, std::vector<std::string>* secrets) {
-  const auto authority = address.find("://");
-  const auto scheme = in_lower_case(address.substr(0, authority));
-  if (authority == address.npos || !(scheme.starts_with("http") || scheme.starts_with("ws"))) return without_login(address);
-  auto at = std::min(find_outside_references(address, "/?", authority + 3), address.size());
-  std::string masked(address.substr(0, at));
+  const auto parts = split_unexpanded_url(address);
+  const auto scheme = in_lower_case(parts.scheme);
+  if (!parts.has_authority || !(scheme.starts_with("http") || scheme.starts_with("ws"))) return without_login(address);
+  std::string masked(parts.origin);
+  auto at = masked.size();
   while (at < address.size()) {
     const bool in_query = address[at] != '/';
     const auto end = std::min(find_outside_references(address, in_query ? "&" : "/?", at + 1), address.size());
@@ -63,6 +64,21 @@ std::string mask_secrets(std::string_view address, std::vector<std::string>* sec
   const MaskedTemplate masked(address);
   const auto fragment = std::min(find_option_fragment(masked.text), masked.text.size());
   return masked.unmask(mask_plain_address(masked.text.substr(0, fragment), secrets) + mask_option_fragment(masked.text.substr(fragment)));
+}
+
+std::string with_password_references(std::string address, const std::string& prefix) {
+  const auto replace = [&](std::size_t begin, std::size_t size, const char* name) {
+    if (!is_reference(address.substr(begin, size))) address.replace(begin, size, "${" + prefix + name + "}");
+  };
+  if (const auto password = split_unexpanded_url(address).password; !password.empty())
+    replace(static_cast<std::size_t>(password.data() - address.data()), password.size(), "_PASSWORD");
+  for (const auto& [option, name] : {std::pair("password=", "_KEY_PASSWORD"), {"properties=", "_AUTH_PROPERTIES"}}) {
+    const auto at = in_lower_case(address).find(option);
+    if (at == address.npos) continue;
+    const auto value = address.find('=', at) + 1;
+    replace(value, address.find('&', at) - value, name);
+  }
+  return address;
 }
 
 }  // namespace flexi::runtime

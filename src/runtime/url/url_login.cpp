@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/text/url_login.hpp"
+#include "runtime/url/url_login.hpp"
 
 #include <algorithm>
-#include <cctype>
+
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::runtime {
 
@@ -29,16 +30,13 @@ bool has_word_as_port(std::string_view rest) {
 
 /// Source: RFC 3986, 2.1 (percent-encoding) and 2.2 (reserved characters)
 std::string escapes_for(std::string_view login) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
   std::string reserved, escapes;
   const auto password = std::min(login.find(':'), login.size());
   for (std::size_t at = 0; at < login.size(); ++at) {
-    const auto is_hex = [&](std::size_t place) { return place < login.size() && std::isxdigit(static_cast<unsigned char>(login[place])); };
-    const bool unescaped = login[at] == '%' ? !is_hex(at + 1) || !is_hex(at + 2) : std::string_view("@/:?#[]").find(login[at]) != std::string_view::npos;
+    const bool unescaped = login[at] == '%' ? !leading_escape(login.substr(at)) : std::string_view("@/:?#[]").find(login[at]) != std::string_view::npos;
     if (unescaped && at != password && reserved.find(login[at]) == std::string::npos) reserved += login[at];
   }
-  for (char c : reserved)
-    escapes.append(escapes.empty() ? "" : ", ").append(1, '%').append(1, kHex[c >> 4]).append(1, kHex[c & 15]).append(" for ").append(1, c);
+  for (char c : reserved) escapes.append(escapes.empty() ? "" : ", ").append(percent_escape(c)).append(" for ").append(1, c);
   return escapes;
 }
 
