@@ -150,9 +150,4 @@ InferredType widened(const InferredType& column, const InferredType& value) {
 
 bool can_widen(const InferredType& stored, const InferredType& wanted) { return !stored.is_rewritten || wanted.type != Type::text; }
 
-Column column_for(std::string_view name, const InferredType& inferred, const Schema* schema) {
-  const auto* declared = schema ? schema->find(name) : nullptr;
-  return declared ? *declared : Column{.name = std::string(name), .type = inferred.type};
-}
-
 }  // namespace flexi::tables

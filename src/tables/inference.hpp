@@ -49,7 +49,4 @@ inline constexpr std::string_view kCannotWiden =
     "does not fit the column's type, and its earlier values cannot be turned back into their text (name a "
     "placeholder with ?null=, or change the column to text)";
 
-/// The column for a field: the schema's if it has one, and otherwise the inferred one. @param schema null: the record has none
-Column column_for(std::string_view name, const InferredType& inferred, const Schema* schema);
-
 }  // namespace flexi::tables
