@@ -117,6 +117,45 @@ def test_indexes_of_tables_and_templates(search, tmp_path):
     assert list(search.documents("routed").values()) == [{"to": "routed"}]
 
 
+def resume(folder, url, *changes):
+    """What the next run of one copy says."""
+    append(folder / "in.jsonl", map(json.dumps, changes))
+    (folder / "copy.log").unlink(missing_ok=True)
+    with copying(folder, "in.jsonl", url) as copy:
+        copy.wait(60)
+        return copy.said()
+
+
+def test_a_deleted_index_is_reported(search, tmp_path):
+    url, warning = search.url("lost?apply=changes"), "was deleted or replaced"
+    assert warning not in resume(tmp_path, url, change("c", {"id": 1}))
+    search.call("DELETE", "lost")
+    with copying(tmp_path, "in.jsonl?follow=yes", url) as copy:
+        for count in (1, 2):  # while it was stopped, and while it runs
+            append(tmp_path / "in.jsonl", [json.dumps(change("u", {"id": count}))])
+            eventually(lambda count=count: copy.said().count(warning) == count, "it warns")
+            search.call("DELETE", "lost")
+    search.call("PUT", "rebuilt", {"aliases": {"lost": {}}})
+    assert warning not in resume(tmp_path, url, change("c", {"id": 3}))
+
+
+def test_a_large_column_of_a_refused_change_is_reported(search, tmp_path):
+    url, partial = search.url("toast?apply=changes"), {"unchanged": ["big"]}
+    search.create("toast", properties={"n": {"type": "integer"}})
+    refused = [change("u", {"id": 1}, n="x", big="new"), change("u", {"id": 2}, n="x") | partial, change("u", {"id": 3}, n="x", big="new")]
+    resume(tmp_path, url, change("c", {"id": 2}, big="old"))
+    resume(tmp_path, url, change("c", {"id": 1}, big="old"), *refused)
+    said = resume(tmp_path, url, change("u", {"id": 3}, big="newer"), *(change("u", {"id": key}, n=1) | partial for key in (1, 2, 3)))
+    assert 'toast/1 may have an outdated "big"' in said
+    assert said.count("may have an outdated") == 1
+
+
+def test_a_truncate_of_a_shared_index(search, tmp_path):
+    load(tmp_path, search.url("shared?apply=changes&truncate=no"), change("c", {"id": 1}), change("t", table="other"))
+    assert search.documents("shared") == {"1": {}}
+    assert "add truncate=no" in load(tmp_path, search.url("shared?apply=changes"), change("t"))
+
+
 def test_a_truncate_of_several_pages(search, tmp_path):
     load(tmp_path, search.url("large?apply=changes"), *(change("c", {"id": n}) for n in range(12_000)), change("t"), change("c", {"id": 7}))
     assert search.documents("large") == {"7": {}}

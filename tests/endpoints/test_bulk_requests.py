@@ -7,7 +7,7 @@ import re
 
 from running import System  # noqa: F401, I001  first: it extends the import path
 from certificates import Authority
-from copying import json_lines, run_copy
+from copying import copying, execute_sql, json_lines, run_copy
 from flow_support import action, append, serve, until  # noqa: F401
 from mock_api import make_api  # noqa: F401
 from program import run_cli
@@ -79,3 +79,18 @@ def test_a_200_without_an_outcome_stores_nothing(make_api, tmp_path):
     assert "is not one of OpenSearch" in run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
     first, *again = (request.body for request in api.requests if request.body)
     assert again == [first, first]
+
+
+def test_the_history_of_an_index_keeps_its_stored_format(make_api, tmp_path):
+    def answer(request):
+        if request.method == "GET":
+            return {"version": {"number": "2"}, "x": {"settings": {"index": {"uuid": "U1"}}}}
+        if request.path == "/_mget":
+            return {"docs": [{"_source": {"big": 1}}]}
+        return {"items": [{"index": INVALID if "big" in document else STORED} for document in json_lines(request.body)[1::2]]}
+
+    append(tmp_path / "in.jsonl", ['{"op":"c","key":{"id":1},"after":{"id":1}}', '{"op":"u","key":{"id":2},"after":{"id":2},"unchanged":["big"]}'])
+    with copying(tmp_path, "in.jsonl", f"opensearch://{make_api(answer).host}/x?apply=changes") as copy:
+        assert copy.wait(60) == 1
+    [(progress,)] = execute_sql(tmp_path, "SELECT progress FROM journal_cursors")
+    assert b"\x16\x01\x01x\x02U1\x90\xb8\x97\xdd\xef\xa9\xdc\x92\xfa\x01\x01\x01\x03big" in progress

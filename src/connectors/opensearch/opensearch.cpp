@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each delivery is one bulk request, whose items succeed or fail independently. There is no checkpoint, because every operation can be repeated:
+// Each delivery is one bulk request, whose items succeed or fail independently. The checkpoint only serves warnings, because every operation can be repeated:
 //
 // - A document without a key is created under its message's id, so a conflict means that it is already stored.
 // - A request has only the last operation on each keyed document. Its success also finishes those that it supersedes, so none of them is retried later.
@@ -11,13 +11,16 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
+#include <set>
 
+#include "connectors/opensearch/index_history.hpp"
 #include "connectors/opensearch/server.hpp"
 #include "core/destination_traits.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/endpoint/targets.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "runtime/config/masked_template.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::connectors::opensearch {
 
@@ -35,7 +38,10 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   BulkDestination(const drivers::Endpoint& to, Options options)
       : name_(to.name), options_(std::move(options)), server_(to, options_), reader_(options_, to.path) {}
 
-  Result<void> resume(std::string_view) override {
+  std::string checkpoint() const override { return history_.encode(); }
+
+  Result<void> resume(std::string_view checkpoint) override {
+    history_ = IndexHistory::decode(checkpoint);
     raise_version(0);
     return core::ok();
   }
@@ -66,7 +72,15 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     Operation operation;
     core::Outgoing* outgoing;
     std::vector<core::Outgoing*> superseded{};
+    std::vector<std::string> fetched{};  ///< the columns that none of these records has set
   };
+
+  /// At most once a minute for each topic.
+  void warn(std::string topic, const std::string& text) {
+    const auto now = std::chrono::steady_clock::now();
+    std::erase_if(warned_at_, [now](const auto& each) { return now - each.second > std::chrono::minutes(1); });
+    if (warn_ && warned_at_.try_emplace(std::move(topic), now).second) warn_(name_ + ": " + text);
+  }
 
   core::Error named(core::Error error) const {
     error.message = name_ + ": " + error.message;
@@ -110,15 +124,17 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   /// The server's own partial update takes no external version, and would merge a JSON column with its former value.
   Result<void> fetch_unchanged(std::span<Entry> entries) {
     std::vector<Operation*> partial;
-    for (auto& entry : entries)
-      if (!entry.operation.unchanged.empty()) partial.push_back(&entry.operation);
+    for (auto& entry : entries) {
+      entry.fetched = entry.operation.unchanged;
+      if (!entry.fetched.empty()) partial.push_back(&entry.operation);
+    }
     if (partial.empty()) return core::ok();
     FLEXI_TRY(const auto documents, server_.read_documents(partial));
     for (std::size_t i = 0; auto* operation : partial) {
       reader_.complete(*operation, documents[i++]);
-      if (operation->unchanged.empty() || !warn_) continue;
-      std::exchange(warn_, {})(name_ + ": the document " + std::string(operation->id) + " is stored without \"" + operation->unchanged.front() +
-                               "\", which neither its update nor the index has; others may be too. Unless the row was since deleted, take a new snapshot");
+      if (operation->unchanged.empty()) continue;
+      warn("missing column", "the document " + std::string(operation->id) + " is stored without \"" + operation->unchanged.front() +
+                                 "\", which neither its update nor the index has; others may be too. Unless the row was since deleted, take a new snapshot");
     }
     return core::ok();
   }
@@ -149,7 +165,38 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       finish(entries[i], results.value()[i]);
       if (!entries[i].outgoing->finished()) outcome = note_failure(results.value()[i]);
     }
+    if (options_.applies_changes()) {
+      check_documents(entries);
+      check_indexes(entries);
+    }
     return outcome;
+  }
+
+  void check_documents(std::span<const Entry> entries) {
+    for (const auto& [operation, outgoing, superseded, fetched] : entries) {
+      if (outgoing->rejection && !history_.note_refused(operation, outgoing->offset, fetched))
+        warn("refusals", "many changes were refused, so later updates may keep outdated large columns: correct the cause, and take a new snapshot");
+      if (const auto column = outgoing->stored ? history_.note_stored(operation, outgoing->offset, fetched) : ""; !column.empty() && warn_)
+        warn_(name_ + ": the document " + std::string(operation.index).append("/").append(operation.id).append(" may have an outdated \"").append(column) +
+              "\": the change that set it was refused, and later updates omit it. Set that column again in the source, or take a new snapshot");
+    }
+  }
+
+  /// After the write, because that is what creates a deleted index again.
+  void check_indexes(std::span<const Entry> entries) {
+    std::set<std::string_view> indexes;
+    for (const auto& entry : entries)
+      if (entry.outgoing->stored && may_read_settings_) indexes.insert(entry.operation.index);
+    for (const auto name : indexes) {
+      const std::string index(name);
+      const auto settings = server_.get(runtime::percent_encode(index) + "/_settings/index.uuid");
+      if (settings && history_.is_recreated(index, parse_uuid(settings.value(), index)) && warn_)
+        warn_(name_ + ": the index " + index +
+              " was deleted or replaced, and may lack the earlier rows. To take a new snapshot, use `copy --restart` or `sources reset`");
+      if (settings || settings.error().status == 404) continue;
+      may_read_settings_ = settings.error().status != 403;
+      return warn("settings", "the settings of " + index + " cannot be read, so a deleted index may go unnoticed: " + settings.error().message);
+    }
   }
 
   /// After a rejection, the superseded records come again, so the document gets its last valid state.
@@ -172,10 +219,13 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
 
   /// Unlike _delete_by_query, these deletes have versions, and leave nothing running on the server.
   Result<void> truncate(const Entry& entry) {
+    const std::string index(entry.operation.index);
+    history_.forget_index(index);
     for (const auto deadline = std::chrono::steady_clock::now() + kTimeout / 2; std::chrono::steady_clock::now() < deadline;) {
       FLEXI_TRY(const auto hits, server_.list_some(entry.operation.index));
       entry.outgoing->stored = hits.empty();
       if (hits.empty()) return core::ok();
+      warn("truncate " + index, "a truncate is deleting all documents of " + index + " (if other sources share an index, add truncate=no)");
       std::string body;
       for (const auto& hit : hits) Operation{.kind = Kind::remove, .index = hit.index, .id = hit.id, .routing = hit.routing}.append_to(body, version_);
       FLEXI_TRY(const auto results, server_.bulk(body, hits.size()));
@@ -184,14 +234,17 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
         if (!result.reason.empty()) outcome = note_failure(result);
       FLEXI_TRY(outcome);
     }
-    return core::overloaded("the index " + std::string(entry.operation.index) + " is still being emptied");
+    return core::overloaded("the index " + index + " is still being emptied");
   }
 
   const std::string name_;
   const Options options_;
   Server server_;
   OperationReader reader_;
+  IndexHistory history_;
+  bool may_read_settings_ = true;
   Warn warn_;
+  std::map<std::string, std::chrono::steady_clock::time_point> warned_at_;
   std::int64_t version_ = 0;
   std::size_t request_limit_ = kMaxRequestBytes, planned_bytes_ = 0;
   std::atomic<std::uint64_t> skipped_records_ = 0;
@@ -204,7 +257,8 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   if (!options.api_key.empty() && !to.user.empty()) return to.wrong("set either a login or api_key");
   if (options.applies_changes() + !options.key.empty() + !options.payload.empty() > 1) return to.wrong("set only one of apply=changes, key and payload");
   if (options.payload == "_id") return to.wrong("option payload must not be _id");
-  if (!options.applies_changes() && !to.option("events").empty()) return to.wrong("option events requires apply=changes");
+  for (const std::string name : {"events", "truncate"})
+    if (!options.applies_changes() && !to.option(name).empty()) return to.wrong("option " + name + " requires apply=changes");
   if (to.path.empty() && !options.applies_changes()) return to.wrong("names no index: write " + to.scheme + "://host:9200/index");
   if (const auto problem = to.path.empty() ? "" : index_problem(to.path); !problem.empty()) return to.wrong("the index " + problem);
   return std::unique_ptr<core::Destination>(std::make_unique<BulkDestination>(to, std::move(options)));

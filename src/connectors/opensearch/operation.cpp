@@ -93,7 +93,7 @@ Result<void> OperationReader::read_document(const core::Outgoing& outgoing, Oper
 Result<void> OperationReader::read_change(const core::Record& record, Operation& operation) {
   using Change = drivers::changes::ChangeEvent::Kind;
   FLEXI_TRY(const auto* event, changes_.parse(record));
-  if (event->kind == Change::none) return core::ok();
+  if (event->kind == Change::none || (event->kind == Change::truncate && !options_.truncate)) return core::ok();
   if (operation.index.empty()) {
     const auto name = event->schema.empty() || event->schema == "public" ? event->table : event->schema + "." + event->table;
     if (const auto problem = index_problem(name); !problem.empty())

@@ -12,6 +12,7 @@ namespace flexi::connectors::opensearch {
 
 struct Options {
   std::string apply = "documents", key{}, payload{}, pipeline{}, prefix{}, api_key{};
+  bool truncate = true;
   std::chrono::milliseconds timeout = core::Destination::kTimeout;
   drivers::changes::AppliedFormat events{};
   drivers::EndpointTls tls{};
@@ -19,6 +20,7 @@ struct Options {
   bool applies_changes() const { return apply == "changes"; }
   void describe(runtime::OptionVisitor& v) {
     v.field("apply", apply, "documents, or changes: messages are change events, which replace and delete documents", {.one_of = "documents, changes"});
+    v.field("truncate", truncate, "With apply=changes, whether a truncate deletes all documents of the index, including those of other sources");
     v.field("key", key, "The fields, separated by commas, that make up _id; a later document replaces an earlier one with the same key");
     v.field("payload", payload, "Store each message as a string in this field, so that it need not be a JSON object");
     v.field("pipeline", pipeline, "The server's ingest pipeline");

@@ -98,6 +98,11 @@ Result<std::vector<std::string>> parse_sources(const std::string& body, std::siz
   return sources;
 }
 
+std::string parse_uuid(const std::string& body, std::string_view index) {
+  simdjson::dom::parser parser;
+  return string_of(parser.parse(body)[index]["settings"]["index"]["uuid"]);
+}
+
 ItemResult parse_failure(const std::string& body) {
   simdjson::dom::parser parser;
   ItemResult result;

@@ -34,6 +34,8 @@ core::Result<std::vector<ItemResult>> parse_bulk_response(const std::string& bod
 core::Result<std::vector<Hit>> parse_hits(const std::string& body);
 /// The source of each document of _mget, in which numbers keep their digits; empty if there is no such document.
 core::Result<std::vector<std::string>> parse_sources(const std::string& body, std::size_t documents);
+/// Of _settings. Empty: the index is an alias.
+std::string parse_uuid(const std::string& body, std::string_view index);
 /// Of a failed request. The reason is empty if the body has none.
 ItemResult parse_failure(const std::string& body);
 

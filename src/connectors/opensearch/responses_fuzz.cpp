@@ -7,6 +7,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto items = parse_bulk_response(body, 1)) items.value().at(0).current_version();
   (void)parse_hits(body);
   (void)parse_sources(body, 1);
+  parse_uuid(body, "x");
   parse_failure(body);
   return 0;
 }

@@ -27,6 +27,7 @@ class Server {
   core::Result<std::vector<std::string>> read_documents(std::span<Operation* const> operations);
   /// Some documents of an index, including the latest writes. Empty: it has none, or does not exist.
   core::Result<std::vector<Hit>> list_some(std::string_view index);
+  core::Result<std::string> get(const std::string& target) { return call("GET", target); }
   void disconnect() { client_.reset(); }
 
  private:
