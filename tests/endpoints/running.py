@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the systems, and gives each test one of them with its server. No conftest.py: there is one in tests/system, and modules have one name."""
 
+import contextlib
 import importlib
 import pathlib
 import sys
@@ -17,6 +18,18 @@ def systems():
     for module in sorted(HERE.glob("*_system.py")):
         members = vars(importlib.import_module(module.stem)).values()
         yield from (each for each in members if isinstance(each, type) and issubclass(each, System) and each.__module__ == module.stem)
+
+
+@contextlib.contextmanager
+def started(kind, folder):
+    if missing := kind.missing():
+        pytest.skip(missing)
+    system = kind(folder)
+    system.start()
+    try:
+        yield system
+    finally:
+        system.end()
 
 
 @pytest.fixture(params=list(systems()), ids=lambda kind: kind.__name__.lower(), scope="module")

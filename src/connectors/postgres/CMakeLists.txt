@@ -14,4 +14,4 @@ target_sources(flexi_connector_postgres PRIVATE changes/debezium_table.cpp chang
 flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)
 target_sources(flexi_connector_postgres PRIVATE database_reader.cpp insert_warnings.cpp)
-target_sources(flexi_connector_postgres PRIVATE shared_connection.cpp)
+target_sources(flexi_connector_postgres PRIVATE shared_connection.cpp shared_listener.cpp source_connection.cpp)

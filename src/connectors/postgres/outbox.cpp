@@ -4,6 +4,7 @@
 #include <boost/endian/conversion.hpp>
 
 #include "connectors/postgres/row_converter.hpp"
+#include "connectors/postgres/source_connection.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -24,14 +25,6 @@ WITH RECURSIVE parts(oid) AS (
     WHERE r.ev_class = parts.oid AND r.ev_type = '1' AND d.refclassid = 'pg_class'::regclass) AS next(oid)),
 related(oid) AS (SELECT oid FROM parts UNION SELECT inhparent FROM related JOIN pg_inherits ON inhrelid = related.oid)
 )";
-
-/// Overrides the settings with which values lose digits, or are read differently by another server.
-constexpr const char* kExactOutput = R"(
-SELECT set_config(name, wanted, false) FROM (VALUES
-  ('datestyle', 'ISO', current_setting('datestyle') NOT LIKE 'ISO%'),
-  ('intervalstyle', 'postgres', current_setting('intervalstyle') = 'sql_standard'),
-  ('bytea_output', 'hex', current_setting('bytea_output') <> 'hex'),
-  ('extra_float_digits', '3', current_setting('extra_float_digits')::int < 1)) AS setting(name, wanted, differs) WHERE differs)";
 
 /// COPY takes no parameters.
 std::string literal(std::int64_t number) { return "'" + std::to_string(number) + "'::bigint"; }
@@ -212,18 +205,10 @@ Result<bool> Outbox::is_empty() {
   return rows.size() == 0;
 }
 
-Result<void> Outbox::listen(const std::string& channel) {
-  FLEXI_TRY(query("LISTEN " + quoted_name(channel)));
-  return core::ok();
-}
-
-Result<void> Outbox::wait_for_notification(std::chrono::milliseconds timeout) {
-  if (auto waited = table_.connection->wait_for_notice(timeout); !waited) return about(*address_, std::move(waited).error());
-  return core::ok();
-}
-
 Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Value>& values) {
   auto rows = table_.connection->ask(sql, values, kQueryTimeout);
+  if (!rows && table_.connection->state() == "42501")
+    return core::permission_denied(address_->name + ": the role lacks a privilege: it needs SELECT on " + address_->table, rows.error().detail);
   if (!rows) return about(*address_, std::move(rows).error());
   return rows;
 }

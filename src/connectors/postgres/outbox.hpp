@@ -34,6 +34,7 @@ class Outbox {
   static core::Result<Outbox> open(const TableAddress& address, Table table, const SourceColumns& columns);
   static bool is_integer(const Column* column);
 
+  Table& table() { return table_; }
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
   /// Origin::schema of the row that a RowHandler has received.
@@ -51,9 +52,6 @@ class Outbox {
   /// Whether the row was written after an index of its table had been created. A restore loads the rows first.
   core::Result<bool> is_newer_than_indexes(std::int64_t number);
   core::Result<bool> is_empty();
-
-  core::Result<void> listen(const std::string& channel);
-  core::Result<void> wait_for_notification(std::chrono::milliseconds timeout);
 
  private:
   Outbox(const TableAddress& address, Table table) : address_(&address), table_(std::move(table)) {}

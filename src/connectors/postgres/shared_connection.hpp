@@ -3,11 +3,15 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "connectors/postgres/table.hpp"
 #include "drivers/endpoint/connection_pool.hpp"
 
 namespace flexi::connectors::postgres {
+
+/// Equal for addresses whose connections are interchangeable.
+std::string login_key(const TableAddress& address);
 
 /// Lends a destination a connection for one delivery. Destinations keep no state in a session, as they must also work behind PgBouncer.
 class SharedConnection {

@@ -10,6 +10,8 @@
 #include "connectors/postgres/postgres.hpp"
 #include "connectors/postgres/rows/single_read.hpp"
 #include "connectors/postgres/rows/time_cursor.hpp"
+#include "connectors/postgres/source_connection.hpp"
+#include "connectors/postgres/suggestions.hpp"
 #include "core/checkpoint_lineage.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/hex.hpp"
@@ -47,15 +49,16 @@ struct ReadOptions {
 
 std::uint64_t message_checksum(std::optional<std::string_view> message) { return message ? XXH3_64bits(message->data(), message->size()) : 1; }
 
-/// Reads one relation over one connection.
+/// Reads one relation of one server.
 class TableReader {
  public:
-  TableReader(Outbox& outbox, core::Intake& intake, Progress& progress, milliseconds poll)
-      : outbox_(outbox), intake_(intake), progress_(progress), poll_(poll) {}
+  TableReader(Outbox& outbox, SourceConnection& connection, core::Intake& intake, Progress& progress, milliseconds poll)
+      : outbox_(outbox), connection_(connection), intake_(intake), progress_(progress), poll_(poll) {}
 
   /// Returns when the source stops or another relation has taken the name.
   Result<void> run() {
     while (!intake_.stopping()) {
+      FLEXI_TRY(connection_.borrow(outbox_.table()));
       FLEXI_TRY(const auto state, outbox_.state());
       if (state.relation != outbox_.oid()) break;
       FLEXI_TRY(bool more, adopt_relation());
@@ -63,9 +66,10 @@ class TableReader {
         FLEXI_TRY(follow_sequence(state));
         FLEXI_TRY(more, read_page());
       }
+      connection_.give_back(outbox_.table());
       if (!more && progress_.gaps().size() <= kMaxOpenGaps) intake_.report_caught_up();
       if (!more && !intake_.stopping()) {
-        FLEXI_TRY(outbox_.wait_for_notification(progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
+        FLEXI_TRY(connection_.wait_for_notification(outbox_.table(), progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
       }
     }
     return core::ok();
@@ -145,6 +149,7 @@ class TableReader {
       if (progress_.gaps().size() > kMaxOpenGaps) return false;
     }
     FLEXI_TRY(outbox_.read_after(progress_.last(), page_limit_, add_row));
+    connection_.give_back(outbox_.table());  // pushing can block
     return end_page();
   }
 
@@ -200,6 +205,7 @@ class TableReader {
   }
 
   Outbox& outbox_;
+  SourceConnection& connection_;
   core::Intake& intake_;
   Progress& progress_;
   const milliseconds poll_;
@@ -231,7 +237,9 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
 
   Result<std::string> probe() override {
     const auto deadline = std::chrono::steady_clock::now() + core::Destination::kTimeout;
-    FLEXI_TRY(auto table, open([deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    Table table;
+    FLEXI_TRY(table.connection, connect(address_, [deadline] { return std::chrono::steady_clock::now() > deadline; }));
+    FLEXI_TRY(describe(table));
     FLEXI_TRY(const auto mode, choose_mode(table, ""));
     if (mode != Mode::by_number) {
       RowScanner scanner(address_, std::move(table), options_.query);
@@ -250,10 +258,9 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
   static constexpr const char* kReadOnceWarning =
       "it has no integer column \"id\", so it is read only once (to follow it, add ?cursor= with an integer or timestamp column)";
 
-  Result<Table> open(const std::function<bool()>& interrupted) const {
-    if (options_.query.empty()) return Table::open(address_, interrupted);
-    FLEXI_TRY(auto connection, connect(address_, interrupted));
-    return Table{.connection = std::move(connection)};
+  Result<void> describe(Table& table) const {
+    const auto described = options_.query.empty() ? table.describe(address_) : core::ok();
+    return described ? described : with_suggested_table(described.error(), *table.connection, address_);
   }
 
   /// A source that has a position keeps its mode, whatever becomes of the table.
@@ -276,27 +283,30 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
 
   /// @return whether the source has ended
   Result<bool> read(core::Intake& intake, Progress& progress) {
-    FLEXI_TRY(auto table, open([&intake] { return intake.stopping(); }));
+    SourceConnection connection(address_, intake);
+    Table table;
+    FLEXI_TRY(connection.borrow(table));
+    FLEXI_TRY(describe(table));
     FLEXI_TRY(const auto mode, choose_mode(table, progress.relation == 0 ? intake.checkpoint() : progress.str()));
     if (mode == Mode::by_number) {
-      FLEXI_TRY(read_relation(std::move(table), intake, progress));
+      FLEXI_TRY(read_relation(std::move(table), connection, intake, progress));
       return false;
     }
     if (mode == Mode::once_by_default) intake.report_notice("warning: " + address_.name + ": " + kReadOnceWarning);
     RowScanner scanner(address_, std::move(table), options_.query);
     const TimeCursor cursor{.column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
-    FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, cursor, intake) : read_once(scanner, intake));
+    FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, connection, cursor, intake) : read_once(scanner, intake));
     return true;
   }
 
   const std::string& channel() const { return options_.listen.empty() ? address_.plain : options_.listen; }
 
-  Result<void> read_relation(Table table, core::Intake& intake, Progress& progress) {
+  Result<void> read_relation(Table table, SourceConnection& connection, core::Intake& intake, Progress& progress) {
     FLEXI_TRY(auto outbox, Outbox::open(address_, std::move(table), options_.columns));
-    FLEXI_TRY(outbox.listen(channel()));
+    FLEXI_TRY(connection.listen(outbox.table(), channel()));
     intake.report_connected();
     for (const auto& warning : outbox.warnings()) intake.report_notice("warning: " + address_.name + ": " + warning);
-    return TableReader(outbox, intake, progress, options_.poll).run();
+    return TableReader(outbox, connection, intake, progress, options_.poll).run();
   }
 
   const TableAddress address_;

@@ -269,16 +269,16 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline, std::vector<Resu
   return answer;
 }
 
-Result<bool> BlockingConnection::wait_for_notice(milliseconds patience) {
+Result<std::set<std::string>> BlockingConnection::wait_for_notice(milliseconds patience) {
   auto* connection = impl_->connection.get();
   const auto until = std::chrono::steady_clock::now() + patience;
   for (;;) {
-    bool told = false;
+    std::set<std::string> channels;
     for (auto* notice = PQnotifies(connection); notice; notice = PQnotifies(connection)) {
+      channels.emplace(notice->relname);
       PQfreemem(notice);
-      told = true;
     }
-    if (told || !impl_->wait_until(until, POLLIN)) return told;
+    if (!channels.empty() || !impl_->wait_until(until, POLLIN)) return channels;
     if (!PQconsumeInput(connection)) return lost(words_of(connection));
   }
 }

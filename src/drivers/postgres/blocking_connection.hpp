@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -66,8 +67,8 @@ class BlockingConnection {
   bool is_in_transaction() const;
   /// As the argument of open().
   void set_interrupted(std::function<bool()> interrupted);
-  /// Until a channel that was LISTENed to has something to say, or the time has passed. @return whether it had
-  core::Result<bool> wait_for_notice(std::chrono::milliseconds patience);
+  /// Until a channel that was LISTENed to has something to say, or the time has passed. @return the channels that had
+  core::Result<std::set<std::string>> wait_for_notice(std::chrono::milliseconds patience);
 
  private:
   struct Impl;

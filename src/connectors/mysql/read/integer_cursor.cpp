@@ -34,12 +34,14 @@ class IntegerCursorReader {
 
   Result<void> run() {
     while (!intake_.stopping()) {
+      FLEXI_TRY(scanner_.borrow_connection());
       FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));  // one snapshot for the gaps and the new rows
       FLEXI_TRY(scanner_.begin());
       FLEXI_TRY(check_for_restart());
       FLEXI_TRY(const bool has_more, read_page());
       FLEXI_TRY(scanner_.end());
       FLEXI_TRY(close_gaps());
+      scanner_.give_back_connection();
       intake_.report_connected();
       push();
       if (has_more) continue;

@@ -22,20 +22,40 @@ std::string condition_after(std::span<const std::string> order, std::span<const 
          ")";
 }
 
+Result<std::unique_ptr<Connection>> open_read_session(const Address& address, const std::function<bool()>& interrupted) {
+  FLEXI_TRY(auto connection, address.connect(interrupted));
+  FLEXI_TRY(connection->execute("SET SESSION TRANSACTION READ ONLY"));
+  // MySQL sorts whole JSON values, and allocates the buffer as needed.
+  const std::string limits =
+      connection->is_mariadb() ? "max_statement_time = 0" : "max_execution_time = 0, information_schema_stats_expiry = 0, sort_buffer_size = 134217728";
+  FLEXI_TRY(connection->execute("SET max_sort_length = 12288, group_concat_max_len = 1073741824, " + limits));
+  return connection;
+}
+
+Result<std::string> server_instance(Connection& connection) {
+  FLEXI_TRY(const auto rows, connection.query("SELECT @@hostname, @@port, @@server_id"));
+  return quoted_names(rows.at(0));
+}
+
 }  // namespace
 
 Result<void> Scanner::connect(std::function<bool()> interrupted) {
   interrupted_ = std::move(interrupted);
-  FLEXI_TRY(connection_, run(options_.address.connect(interrupted_)));
+  using Pool = drivers::PollingPool<Connection>;
+  const auto& login = options_.address.login;
+  pool_ = std::make_unique<Pool>(Pool::Options{
+      .name = name(),
+      .login = quoted_names(std::vector{login.host, std::to_string(login.port), login.user, login.password, login.database, login.sslmode, login.sslrootcert,
+                                        login.sslcert, login.sslkey}),
+      .interrupted = interrupted_,
+      .connect = [this](const auto& is_interrupted) { return run(open_read_session(options_.address, is_interrupted)); },
+      .identify = [this](Connection& connection) { return run(server_instance(connection)); }});
+  FLEXI_TRY(borrow_connection());
   // Without a LIMIT, a derived table loses its order. A second one is a syntax error.
   const auto limited = options_.query + "\nLIMIT 18446744073709551614";
   const bool adds_limit = !options_.query.empty() && (options_.cursor.empty() || options_.cursor == "none") && connection_->columns_of(limited);
   from_ = options_.query.empty() ? quoted_name(options_.address.table) : "(" + (adds_limit ? limited : options_.query) + "\n) AS t";
-  FLEXI_TRY(run(connection_->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ ONLY")));
-  // MySQL sorts whole JSON values, and allocates the buffer as needed.
-  const std::string limits =
-      is_mariadb() ? "max_statement_time = 0" : "max_execution_time = 0, information_schema_stats_expiry = 0, sort_buffer_size = 134217728";
-  return run(connection_->execute("SET max_sort_length = 12288, group_concat_max_len = 1073741824, " + limits));
+  return run(connection_->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
 }
 
 Result<Table> Scanner::describe() {

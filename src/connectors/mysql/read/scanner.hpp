@@ -8,6 +8,7 @@
 
 #include "connectors/mysql/json_values.hpp"
 #include "connectors/mysql/options.hpp"
+#include "drivers/endpoint/polling_pool.hpp"
 #include "tables/row_scan.hpp"
 
 namespace flexi::connectors::mysql {
@@ -22,6 +23,9 @@ class Scanner final : public tables::RowScan {
   explicit Scanner(const ReadOptions& options) : options_(options) {}
 
   core::Result<void> connect(std::function<bool()> interrupted);
+  /// These enclose each poll. The session's isolation level may have changed in between.
+  core::Result<void> borrow_connection() { return pool_->borrow(connection_); }
+  void give_back_connection() { pool_->give_back(connection_); }
   /// Starts a transaction, in which the table cannot be altered, and describes the rows.
   core::Result<void> begin();
   core::Result<void> end() { return run(connection_->execute("COMMIT")); }
@@ -57,6 +61,7 @@ class Scanner final : public tables::RowScan {
 
   const ReadOptions& options_;
   std::function<bool()> interrupted_;
+  std::unique_ptr<drivers::PollingPool<Connection>> pool_;
   std::unique_ptr<Connection> connection_;
   Table table_;
   const Column* payload_ = nullptr;

@@ -19,6 +19,8 @@ class TimeCursorReader {
 
   Result<void> run() {
     while (!intake_.stopping()) {
+      FLEXI_TRY(scanner_.borrow_connection());
+      FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
       FLEXI_TRY(find_oldest_transaction());
       FLEXI_TRY(scanner_.begin());
       const auto order = choose_order();
@@ -26,6 +28,7 @@ class TimeCursorReader {
       intake_.report_connected();
       FLEXI_TRY(const bool has_waiting_rows, tables::read_by_time(scanner_, intake_, position_, order, horizon));
       FLEXI_TRY(scanner_.end());
+      scanner_.give_back_connection();
       intake_.push(position_.str());
       report(has_waiting_rows);
       intake_.sleep(scanner_.options().poll);

@@ -35,7 +35,7 @@ class RowScanner final : public tables::RowScan {
   void add_row(core::Intake& intake, tables::ScanPosition& position) override;
 
   const TableAddress& address() const { return address_; }
-  const Table& table() const { return table_; }
+  Table& table() { return table_; }
   const std::string& from() const { return from_; }
   const tables::Schema& schema() const { return schema_.schema(); }
   /// Empty: the rows have no key.

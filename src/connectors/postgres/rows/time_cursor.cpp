@@ -48,23 +48,23 @@ SELECT 'prepared ' || transaction, NULL, 'the prepared transaction ' || gid FROM
 
 class TimeCursorReader {
  public:
-  TimeCursorReader(RowScanner& scanner, const TimeCursor& cursor, core::Intake& intake)
-      : scanner_(scanner), cursor_(cursor), intake_(intake), column_("t." + pg::quoted_name(cursor.column)),
+  TimeCursorReader(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor, core::Intake& intake)
+      : scanner_(scanner), connection_(connection), cursor_(cursor), intake_(intake), column_("t." + pg::quoted_name(cursor.column)),
         position_(tables::ScanPosition::parse(intake.checkpoint()).value_or(tables::ScanPosition())) {}
 
   Result<void> run() {
     FLEXI_TRY(const auto session, scanner_.run("SELECT current_setting('TimeZone'), pg_is_in_recovery()"));
     if (session.text(0, 1) == "t") return core::unavailable(name() + ": the server is a standby, where late commits cannot be detected: name the primary");
     zone_ = session.text(0, 0);
-    if (!cursor_.channel.empty()) {
-      FLEXI_TRY(scanner_.run("LISTEN " + pg::quoted_name(cursor_.channel)));
-    }
+    FLEXI_TRY(connection_.listen(scanner_.table(), cursor_.channel));
     while (!intake_.stopping()) {
+      FLEXI_TRY(connection_.borrow(scanner_.table()));
       FLEXI_TRY(poll());
+      connection_.give_back(scanner_.table());
       if (intake_.stopping()) break;
       intake_.push(position_.str());
       report();
-      if (auto waited = scanner_.table().connection->wait_for_notice(cursor_.poll); !waited) return about(scanner_.address(), std::move(waited).error());
+      FLEXI_TRY(connection_.wait_for_notification(scanner_.table(), cursor_.poll));
     }
     return core::ok();
   }
@@ -126,6 +126,7 @@ class TimeCursorReader {
   }
 
   RowScanner& scanner_;
+  SourceConnection& connection_;
   const TimeCursor& cursor_;
   core::Intake& intake_;
   const std::string column_;
@@ -150,6 +151,8 @@ Result<void> check_time_cursor(RowScanner& scanner, const std::string& column) {
                                 name + ", …) as its cursor");
 }
 
-Result<void> follow_time_cursor(RowScanner& scanner, const TimeCursor& cursor, core::Intake& intake) { return TimeCursorReader(scanner, cursor, intake).run(); }
+Result<void> follow_time_cursor(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor, core::Intake& intake) {
+  return TimeCursorReader(scanner, connection, cursor, intake).run();
+}
 
 }  // namespace flexi::connectors::postgres

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "connectors/postgres/rows/row_scanner.hpp"
+#include "connectors/postgres/source_connection.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -21,6 +22,6 @@ struct TimeCursor {
 
 /// After RowScanner::begin(). @return invalid_argument if the column is no timestamp, or is NULL in a row
 core::Result<void> check_time_cursor(RowScanner& scanner, const std::string& column);
-core::Result<void> follow_time_cursor(RowScanner& scanner, const TimeCursor& cursor, core::Intake& intake);
+core::Result<void> follow_time_cursor(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor, core::Intake& intake);
 
 }  // namespace flexi::connectors::postgres
