@@ -131,6 +131,30 @@ def test_messages_in_another_copy_are_named_and_taken_over(queue, make_webhook, 
     assert [(each["id"], each["waiting"]) for each in saved(tmp_path)] == [(other, 0)]
 
 
+def test_messages_are_named_if_the_host_is_spelt_differently(queue, channel, make_webhook, tmp_path):
+    other = strand(tmp_path, queue, make_webhook(UNAVAILABLE).address)
+    respelt = queue.replace("127.0.0.1", "localhost")
+    assert re.search(rf"127\.0\.0\.1.*may be this source \(3 waiting\).*--take-over {other}", copy(tmp_path, respelt, "out", "--drain").said)
+    channel.queue_declare("orders2", durable=True)
+    assert "holds messages" not in copy(tmp_path, f"{respelt}2", "out", "--drain").said
+    copy(tmp_path, queue, "out", "--drain", "--take-over", other)
+    assert lines(tmp_path / "out") == TEXTS
+
+
+@pytest.mark.parametrize("running", [NatsCore], indirect=True, ids=["natscore"])
+def test_a_queue_is_not_emptied_into_a_subject_without_subscribers(system, redis, tmp_path):
+    redis.put("orders", [Message(body) for body in BODIES])
+    source, server = redis.source("orders"), f"nats://127.0.0.1:{system.port}"
+    with copying(tmp_path, source, f"{server}/{system.name}", "--drain") as first:
+        until(lambda: "no stream and no subscriber" in first.said(), "it names the mistake")
+        system.create(system.name)
+        first.finish()
+    until(lambda: [each.body for each in system.read(system.name)] == BODIES, "the subscriber gets each once")
+    strand(tmp_path, source, f"{server}/nobody")
+    assert "3 written" in copy(tmp_path, source, f"{server}/nobody?stream=none", "--drain").said
+    assert "1 written" in copy(tmp_path, "-", f"{server}/nobody", stdin=b"1").said
+
+
 def test_failed_messages_are_taken_over_after_each_repeated_mistake(make_webhook, tmp_path):
     webhook = make_webhook(REJECTED)
     for name in "abc":
@@ -188,6 +212,23 @@ def test_mistakes_in_postgres_end_a_first_copy(shop, pg_database, tmp_path):
     }
     cases = [case for url, hint in mistakes.items() for case in (("in", url, hint), (url, "out", hint))]
     expect_exits(tmp_path, [*cases, ("in", f"{shop}/orders".replace(f":{postgres.PASSWORD}@", "@"), "refuses the login")])
+
+
+def test_a_missing_privilege_or_index_ends_a_first_copy(shop, pg_database, tmp_path):
+    role = f"guest_{pg_database.name}"
+    pg_database.run(f"""CREATE ROLE {role} LOGIN PASSWORD '{postgres.PASSWORD}'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+        CREATE TABLE loose (id int, n int); GRANT ALL ON orders TO {role}""")
+    guest = shop.replace("//postgres:", f"//{role}:")
+    mistakes = {
+        f"{shop}/loose?upsert=n": "CREATE UNIQUE INDEX",
+        f"{shop}/loose?id=key": "ADD COLUMN",
+        f"{guest}/loose": "it needs INSERT",
+        f"{guest}/orders": "GRANT SELECT, INSERT, UPDATE",
+        f"{guest}/orders?apply=changes": "GRANT SELECT, INSERT, UPDATE",
+        f"{guest}/new?create=yes": "GRANT CREATE ON SCHEMA public",
+    }
+    expect_exits(tmp_path, [*(("in", url, hint) for url, hint in mistakes.items()), (f"{guest}/loose", "out", "it needs SELECT")])
+    copy(tmp_path, "in", f"{guest}/orders?upsert=n", "--no-wait")
 
 
 def test_mistakes_in_sqlite_and_mirrors_end_a_first_run(shop, pg_database, tmp_path):

@@ -7,8 +7,9 @@ import random
 import time
 import urllib.parse
 
+import psycopg2
 import pytest
-import running  # noqa: F401, I001  where the next ones are
+from running import started  # noqa: I001  first: it extends the import path
 from copying import append_lines, copying
 from gate import Gate
 from kafka_system import REAL, Kafka
@@ -19,18 +20,6 @@ from waiting import eventually
 
 QUICK_RETRIES = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"}
 SET_ASIDE, NAMED = "fails although the destination works", "also fails alone"
-
-
-@contextlib.contextmanager
-def started(kind, folder):
-    if missing := kind.missing():
-        pytest.skip(missing)
-    system = kind(folder)
-    system.start()
-    try:
-        yield system
-    finally:
-        system.end()
 
 
 @pytest.fixture(scope="module")
@@ -82,6 +71,21 @@ def test_a_change_is_named_and_never_skipped(database, tmp_path):
         database.run("DROP TRIGGER broken ON mirror")
         copy.finish()
     assert numbers(database, "mirror") == list(range(20))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("option", ["upsert=n", "apply=changes"])
+def test_a_row_that_always_times_out_is_named_and_kept(database, tmp_path, option):
+    database.run("DROP TABLE IF EXISTS contended; CREATE TABLE contended (n int PRIMARY KEY)")
+    rows = [{"n": n} for n in range(3)]
+    changes = [{"op": "c", "key": row, "before": None, "after": row, "source": {"table": "contended"}} for row in rows]
+    with contextlib.closing(psycopg2.connect(database.server.dsn_of("postgres"))) as holder:
+        holder.cursor().execute("INSERT INTO contended VALUES (1)")
+        with copy_of(tmp_path, rows if option == "upsert=n" else changes, database.destination(f"contended?{option}")) as copy:
+            eventually(lambda: NAMED in copy.said() and numbers(database, "contended") == [0], "the row is named", seconds=60)
+            holder.rollback()
+            copy.finish()
+    assert numbers(database, "contended") == [0, 1, 2]
 
 
 def check_oversized_record(system, folder):

@@ -22,6 +22,7 @@
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
+#include "drivers/endpoint/first_run.hpp"
 #include "runtime/text/murmur.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 #include "tables/mirror_reader.hpp"
@@ -74,6 +75,7 @@ class CopyRun {
       if (!ready.value())
         return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::interrupted, .has_unread = true}, .has_started = false};
     }
+    FLEXI_TRY(require_first_subscribers(specs.front()));
     FLEXI_TRY(start(std::move(specs), record));
     process.shards.run(watch(signals.get_executor()));
     return std::nullopt;
@@ -118,6 +120,20 @@ class CopyRun {
       for (auto waited = 0ms; waited < kProbeInterval && !*interrupted_; waited += 50ms) std::this_thread::sleep_for(50ms);
       if (*interrupted_) return false;
     }
+  }
+
+  /// Keeps a queue from being emptied into a mistyped subject.
+  Result<void> require_first_subscribers(const pipeline::FlowSpec& flow) const {
+    const auto rows = flows_.pipeline().status().destinations;
+    const auto is_unused = [](const auto& row) { return !row.is_steps && row.counts.delivered == 0; };
+    if (!rows.empty() && std::ranges::none_of(rows, is_unused)) return core::ok();
+    for (const auto& destination : flow.destinations) {
+      auto* subject = dynamic_cast<drivers::SubscriberCheck*>(destination.ordered.get());
+      if (!subject) continue;
+      FLEXI_TRY(auto source, flow.sources.front().open(flow.sources.front().reader(kCopyAction)));
+      if (FirstRunCheck(request_, addresses_, std::move(source)).must_hold_source()) subject->require_first_subscriber();
+    }
+    return core::ok();
   }
 
   Result<void> start(std::vector<pipeline::FlowSpec> specs, const CopyRecord& record) {

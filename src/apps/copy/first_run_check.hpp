@@ -20,10 +20,10 @@ class FirstRunCheck {
   /// Blocks for up to five seconds for each endpoint.
   /// @return the failures that the source must wait for; or a mistake that ends the copy
   core::Result<std::vector<core::Error>> check_destinations();
-
- private:
+  /// Whether the source keeps its messages until they are read.
   bool must_hold_source();
 
+ private:
   const CopyRequest& request_;
   const CopyAddresses& addresses_;
   const std::unique_ptr<core::Source> source_;

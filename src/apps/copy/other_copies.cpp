@@ -23,6 +23,17 @@ bool is_same_folder(const std::string& one, const std::string& other) {
   return std::filesystem::equivalent(one, other, ignored);
 }
 
+/// The canonical address with only the port of its last host, because a server can have any number of names.
+std::string without_host_names(const std::string& source) {
+  auto address = canonical_address(source);
+  const auto scheme_end = address.find("://");
+  if (scheme_end == address.npos || address.starts_with("http")) return address;  // its record has no path
+  const auto begin = scheme_end + 3;
+  const auto hosts = address.substr(begin, address.find('/', begin) - begin);
+  const auto colon = hosts.find_last_not_of("0123456789");
+  return address.erase(begin, colon != hosts.npos && hosts[colon] == ':' ? colon : hosts.size());
+}
+
 struct LockedCopy {
   DataDirectory directory;
   core::Journal::Snapshot stored;
@@ -83,17 +94,27 @@ Result<void> remove_replaced_state(const std::string& folder, const CopyAddresse
 
 std::int64_t announce_other_copies(const std::string& data_dir, const CopyState& state, const CopyAddresses& addresses, const CopyObserver& observer) {
   std::int64_t total = 0;
-  for (const auto& other : list_saved_copies(data_dir, state.record().source)) {
+  const auto& source = state.record().source;
+  const auto may_be_same = [wanted = without_host_names(source)](const CopyRecord& record) { return without_host_names(record.source) == wanted; };
+  for (const auto& other : list_saved_copies(data_dir, may_be_same)) {
     const auto waiting = other.waiting.value_or(0), failed = addresses.can_restart ? 0 : other.failed.value_or(0);
     if (waiting + failed == 0 || is_same_folder(other.folder, state.folder())) continue;
+    const auto counts = " (" + std::to_string(waiting) + " waiting" + (failed > 0 ? ", " + std::to_string(failed) + " failed" : "") + "). ";
+    const auto flags = "--take-over " + other.id + (failed > 0 ? " --retry-failed" : "");
+    const auto warning = "warning: the copy to " + other.record.destinations + " holds messages of ";
+    if (canonical_address(other.record.source) != canonical_address(source)) {
+      if (!addresses.can_restart || addresses.has_reader_group)
+        observer.notice(warning + other.record.source + ", which may be this source" + counts +
+                        "To deliver them here instead, spell the host that way and add " + flags);
+      continue;
+    }
     total += waiting;
     const auto remedy =
         addresses.can_restart
             ? "This copy reads what the source still has. If that one is a mistake, run `flexiconnect copies remove " + other.id + " --force`" +
                   (addresses.has_reader_group ? ", or continue it here with --take-over " + other.id : "")
-            : "To deliver them here instead, add --take-over " + other.id + (failed > 0 ? " --retry-failed" : "");
-    observer.notice("warning: the copy to " + other.record.destinations + " holds messages of this source (" + std::to_string(waiting) + " waiting" +
-                    (failed > 0 ? ", " + std::to_string(failed) + " failed" : "") + "). " + remedy);
+            : "To deliver them here instead, add " + flags;
+    observer.notice(warning + "this source" + counts + remedy);
   }
   return total;
 }

@@ -26,13 +26,13 @@ Result<void> count_messages(SavedCopy& copy) {
 
 }  // namespace
 
-std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std::string& source) {
+std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std::function<bool(const CopyRecord&)>& is_wanted) {
   std::vector<SavedCopy> copies;
   std::error_code error, ignored;
   for (std::filesystem::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end; folder.increment(error)) {
     if (!folder->is_directory(ignored)) continue;
     auto record = CopyRecord::load(folder->path()).value_or(CopyRecord());
-    if (!source.empty() && record.source != source) continue;
+    if (is_wanted && !is_wanted(record)) continue;
     auto& copy = copies.emplace_back(SavedCopy{.id = folder->path().filename(), .folder = folder->path(), .record = std::move(record)});
     for (const auto* name : {"/copy.json", "/flexiconnect.db", "/flexiconnect.db-wal"})
       if (const auto status = connectors::file::status_of(copy.folder + name); status && status->size > 0)

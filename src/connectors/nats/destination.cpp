@@ -15,6 +15,8 @@
 #include "connectors/nats/id_scan.hpp"
 #include "connectors/nats/nats.hpp"
 #include "connectors/nats/publisher.hpp"
+#include "core/destination_traits.hpp"
+#include "drivers/endpoint/first_run.hpp"
 #include "drivers/tcp/decimal.hpp"
 
 namespace flexi::connectors::nats {
@@ -26,7 +28,7 @@ namespace {
 
 constexpr std::chrono::seconds kMaxClockSkew{30}, kStreamInfoLifetime{5};
 
-class NatsDestination final : public core::Destination {
+class NatsDestination final : public core::Destination, public core::IdleResources, public drivers::SubscriberCheck {
  public:
   explicit NatsDestination(Server server) : server_(std::move(server)) {}
 
@@ -41,8 +43,7 @@ class NatsDestination final : public core::Destination {
     auto result = publish(delivery.records, Clock::now() + kTimeout);
     start_ = result ? Publisher::Start::fast : Publisher::Start::after_error;
     if (result) return result;
-    publisher_.reset();
-    client_.reset();
+    release();
     if (result.error().sent == core::Sent::maybe) {
       doubtful_before_ = system_clock::now();
       caught_up_ = false;
@@ -53,6 +54,12 @@ class NatsDestination final : public core::Destination {
 
   std::size_t max_batch_records() const override { return stream_.empty() ? Publisher::kMaxCoreBatch : Destination::max_batch_records(); }
   Result<std::string> probe() override { return probe_subject(server_); }
+  void require_first_subscriber() override { requires_subscriber_ = !server_.options.is_core(); }
+
+  void release() override {
+    publisher_.reset();
+    client_.reset();
+  }
 
  private:
   Result<void> publish(std::span<core::Outgoing> records, Clock::time_point deadline) {
@@ -61,7 +68,10 @@ class NatsDestination final : public core::Destination {
       FLEXI_TRY(refresh_info(deadline));
     }
     FLEXI_TRY(mark_already_stored(records, deadline));
+    // Some subjects of a template may well have no subscriber.
+    if (requires_subscriber_ && records.front().target.empty()) publisher_->require_subscriber();
     FLEXI_TRY(publisher_->publish(records, info_, deadline));
+    requires_subscriber_ = requires_subscriber_ && std::ranges::none_of(records, &core::Outgoing::stored);
     // Records are stored in order, so no record after a new one can be in the stream.
     if (const auto sequence = publisher_->last_new_sequence(); sequence != 0) {
       checkpoint_ = checkpoint_prefix() + std::to_string(sequence);
@@ -139,7 +149,7 @@ class NatsDestination final : public core::Destination {
   Publisher::Start start_ = Publisher::Start::fast;
   StreamInfo info_;
   Clock::time_point info_expires_{};
-  bool can_inspect_ = false, can_scan_ = false;
+  bool can_inspect_ = false, can_scan_ = false, requires_subscriber_ = false;
 
   std::string checkpoint_;
   core::Timestamp doubtful_before_ = system_clock::now();

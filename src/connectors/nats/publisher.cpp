@@ -51,6 +51,7 @@ Result<void> Publisher::publish(std::span<core::Outgoing> records, const StreamI
   unsent_ = records;
   last_new_sequence_ = 0;
   sent_any_ = false;
+  if (std::exchange(requires_subscriber_, false) && stream_.empty()) return publish_to_subscriber(deadline);
   return stream_.empty() ? publish_core(deadline) : publish_to_stream(deadline);
 }
 
@@ -59,6 +60,24 @@ Result<void> Publisher::publish_core(Clock::time_point deadline) {
   auto flushed = client_.flush(deadline);
   if (!flushed && flushed.error().kind != core::ErrorKind::permission_denied) flushed.error().sent = core::Sent::maybe;
   FLEXI_TRY(flushed);
+  for (auto& outgoing : group.records) outgoing.stored = !outgoing.rejection;
+  return core::ok();
+}
+
+/// If a message with a reply subject has no subscriber, the server answers 503, before the next PONG.
+Result<void> Publisher::publish_to_subscriber(Clock::time_point deadline) {
+  const auto inbox = client_.open_inbox();
+  const auto group = write_group(inbox.subject, 1);
+  client_.ping();
+  for (;;) {
+    auto frame = client_.expect(deadline);
+    if (!frame && frame.error().kind != core::ErrorKind::permission_denied) frame.error().sent = core::Sent::maybe;
+    if (!frame) return frame.error();
+    if (frame.value()->type == Frame::Type::pong) break;
+    if (frame.value()->subject == inbox.subject && frame.value()->status().starts_with("503"))
+      return client_.failure("the subject has no stream and no subscriber, so the messages wait in this copy (to publish them anyway, add ?stream=none)");
+  }
+  client_.unsubscribe(inbox.subscription);
   for (auto& outgoing : group.records) outgoing.stored = !outgoing.rejection;
   return core::ok();
 }

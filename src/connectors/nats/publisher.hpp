@@ -33,6 +33,8 @@ class Publisher {
   /// Finishes at least one of the records. Those that are already finished are skipped.
   /// @param info the defaults if unknown; current if the stream can fill up
   core::Result<void> publish(std::span<core::Outgoing> records, const StreamInfo& info, Clock::time_point deadline);
+  /// With core NATS, the next call sends one record, and fails if nobody subscribes.
+  void require_subscriber() { requires_subscriber_ = true; }
   /// The sequence of the last record that the last call has newly stored, not counting by_id records. 0: there is none.
   std::uint64_t last_new_sequence() const { return last_new_sequence_; }
 
@@ -44,6 +46,7 @@ class Publisher {
   };
 
   core::Result<void> publish_core(Clock::time_point deadline);
+  core::Result<void> publish_to_subscriber(Clock::time_point deadline);
   core::Result<void> publish_to_stream(Clock::time_point deadline);
   void fill_window();
   Group write_group(std::string_view reply, std::size_t max_records);
@@ -65,7 +68,7 @@ class Publisher {
   std::string_view id_suffix_;
   std::span<const std::string> stream_subjects_;  ///< empty: unknown
   std::uint64_t max_message_bytes_ = 0, free_messages_ = 0, free_bytes_ = 0, last_new_sequence_ = 0;
-  bool sent_any_ = false;
+  bool sent_any_ = false, requires_subscriber_ = false;
   std::optional<core::Error> refusal_;
 };
 

@@ -17,6 +17,7 @@
 #include "connectors/postgres/shared_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
+#include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -28,7 +29,7 @@ constexpr const char* kSelectHomeSchema = R"(
 SELECT coalesce((SELECT nspname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text)),
                 (parse_ident($1))[cardinality(parse_ident($1)) - 1], current_schema()::text, 'public'))";
 
-class ChangeDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::WarningReporter {
+class ChangeDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::FirstRunProbe, public drivers::WarningReporter {
  public:
   ChangeDestination(TableAddress address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers) {}
 
@@ -68,6 +69,14 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     auto found = !opened ? opened.error() : options_.create ? triggers_.probe(*home_.connection) : std::string();
     close();
     return found;
+  }
+
+  Result<std::string> probe_first_run() override {
+    const auto borrowed = shared_.borrow(home_.connection);
+    auto checked = borrowed ? describe_home() : borrowed.error();
+    if (checked) checked = check_cursor_privileges(home_, address_);
+    close();
+    return checked ? probe() : checked.error();
   }
 
  private:
@@ -173,6 +182,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
       // A conflict asks for another key, so the changes that need the present one are applied first.
       if (applied.error().kind == core::ErrorKind::conflict && part.size() > 1) continue;
       suspects_record_ = applied.error().kind != core::ErrorKind::conflict && (may_concern_one_record(obstacle.sqlstate) || home_.connection->is_broken());
+      suspects_record_ |= obstacle.sqlstate == "57014";  // a time-out
       if (!is_refused || (options_.create && part.size() == 1)) return about(address_, std::move(applied).error());
       if (part.size() > 1) continue;
       part.front().reject(std::move(applied).error());

@@ -35,6 +35,15 @@ Result<std::string> ensure_cursor_table(Table& table) {
   return name;
 }
 
+Result<void> check_cursor_privileges(Table& table, const TableAddress& address) {
+  if (!table.connection->run("BEGIN", kCursorTimeout)) return core::ok();
+  const auto loaded = CursorRow::load(table, "probe");
+  const bool is_denied = !loaded && table.connection->state() == "42501";
+  if (!table.connection->is_broken()) (void)table.connection->run("ROLLBACK", kCursorTimeout);
+  if (is_denied) return about(address, core::permission_denied(loaded.error().message, loaded.error().detail));
+  return core::ok();
+}
+
 Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
   CursorRow cursor;
   cursor.writer_ = writer;

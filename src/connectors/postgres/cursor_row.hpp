@@ -19,6 +19,8 @@ namespace flexi::connectors::postgres {
 core::Result<std::string> ensure_cursor_table(Table& table);
 /// A missing privilege is explained.
 core::Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values);
+/// Writes a row in a transaction that is rolled back. @return permission_denied with the remedy; other errors are left to the delivery
+core::Result<void> check_cursor_privileges(Table& table, const TableAddress& address);
 
 class CursorRow {
  public:

@@ -19,6 +19,7 @@
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
 #include "drivers/endpoint/destination_warnings.hpp"
+#include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -29,13 +30,13 @@ namespace {
 /// No transaction is started after this much of a delivery, and a transaction that takes longer does not grow.
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
 
-class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::DestinationWarnings {
+class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::DestinationWarnings, public drivers::FirstRunProbe {
  public:
   TableDestination(TableAddress address, WriteOptions options, TableBuilder::Roles roles)
       : address_(std::move(address)), options_(std::move(options)), roles_(roles) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    suspects_record_ = false;
+    suspects_record_ = has_timed_out_ = false;
     auto result = write(delivery);
     if (result) {
       shared_.give_back(std::move(table_.connection));
@@ -50,6 +51,7 @@ class TableDestination final : public core::Destination, public core::RecordDiag
 
   /// Tries a later record and then this one, in transactions that are rolled back.
   bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
+    if (has_timed_out_) return false;  // it may only be waiting for a lock
     const auto deadline = Clock::now() + kTimeSlice;
     const auto is_taken = [&](const core::Outgoing& other) { return Clock::now() < deadline && inserter_->rehearse(other).has_value(); };
     const bool is_culprit = open() && inserter_ && claim_fence() && std::ranges::any_of(following, is_taken) && !inserter_->rehearse(record) &&
@@ -69,10 +71,28 @@ class TableDestination final : public core::Destination, public core::RecordDiag
     return std::string(exists ? "" : "as a new table");
   }
 
+  Result<std::string> probe_first_run() override {
+    auto checked = open();
+    if (checked && !inserter_) checked = check_create_privilege();
+    else if (checked && inserter_->target().needs_cursor()) checked = check_cursor_privileges(table_, address_);
+    close();
+    if (!checked) return checked.error();
+    return std::string();
+  }
+
  private:
   using Clock = std::chrono::steady_clock;
 
   bool overwrites_by_key() const override { return !options_.upsert.empty(); }
+
+  Result<void> check_create_privilege() const {
+    constexpr const char* kSelectGrant = R"(
+SELECT format('GRANT CREATE ON SCHEMA %I TO %I', nspname, current_user) FROM pg_namespace, parse_ident($1::text) AS parts
+WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) AND NOT has_schema_privilege(oid, 'CREATE'))";
+    const auto grant = table_.connection->ask(kSelectGrant, {pg::text(address_.table)}, kTimeSlice);
+    if (!grant || grant.value().size() == 0) return core::ok();
+    return core::permission_denied(address_.name + ": the role may not create the table. To fix it: " + std::string(grant.value().text(0, 0)));
+  }
 
   Result<void> write(const core::Delivery& delivery) {
     auto result = open();
@@ -203,7 +223,8 @@ class TableDestination final : public core::Destination, public core::RecordDiag
       }
       if (!concerns_one_record(inserter_->sqlstate())) {
         if (slow) transaction_records_ = part.size() / 16 + 1;
-        suspects_record_ = may_concern_one_record(inserter_->sqlstate()) || table_.connection->is_broken();
+        has_timed_out_ = inserted.error().kind == core::ErrorKind::deadline_exceeded;
+        suspects_record_ = has_timed_out_ || may_concern_one_record(inserter_->sqlstate()) || table_.connection->is_broken();
         return inserted.error();
       }
       FLEXI_TRY(const bool fresh, describe_again(inserted.error(), described));
@@ -227,8 +248,8 @@ class TableDestination final : public core::Destination, public core::RecordDiag
   std::optional<TableBuilder> builder_;
   WriterRegistration registration_;
   std::optional<Fence> fence_;
-  bool is_claimed_ = false, suspects_record_ = false;
   InsertWarnings warnings_{options_.round};
+  bool is_claimed_ = false, suspects_record_ = false, has_timed_out_ = false;
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};

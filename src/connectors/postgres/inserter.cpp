@@ -197,6 +197,8 @@ core::Error Inserter::explain(core::Error error) {
   sqlstate_ = table_.connection->state();
   std::string unique = target_.key.empty() && target_.id ? quoted_name(target_.id->name) : "";
   for (const auto* column : target_.key) unique += (unique.empty() ? "" : ", ") + quoted_name(column->name);
+  if (sqlstate_ == "42P10") error.kind = core::ErrorKind::not_found;
+  if (sqlstate_ == "42501") error.kind = core::ErrorKind::permission_denied;
   if (sqlstate_ == "42P10")
     error.message = std::string(target_.key.empty() ? "no unique index covers the message ids" : "no unique index covers the upsert key") +
                     ". To fix it: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";

@@ -68,7 +68,7 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
 }
 
 Result<Target> Target::of(const Table& table, const TableAddress& address, const WriteOptions& options) {
-  const auto refuse = [&](const std::string& why) { return core::unavailable(address.name + ": " + why); };
+  const auto refuse = [&](const std::string& why) { return core::invalid_argument(address.name + ": " + why); };
   // A column that was created for a field has no role, even if its name is `payload` or `message_id`.
   const auto find_role = [&table](const std::string& name) { return table.find(name) && !is_created(*table.find(name)) ? table.find(name) : nullptr; };
   Target target{.id = options.id == WriteOptions::kNoId ? nullptr : options.id == WriteOptions::kDefaultId ? find_role(options.id) : table.find(options.id)};

@@ -25,4 +25,12 @@ class FirstRunProbe {
   virtual core::Result<std::string> probe_first_run() = 0;
 };
 
+/// A destination that discards messages while nobody subscribes, which no probe can detect.
+class SubscriberCheck {
+ public:
+  virtual ~SubscriberCheck() = default;
+  /// Makes deliveries fail until a message has reached a subscriber.
+  virtual void require_first_subscriber() = 0;
+};
+
 }  // namespace flexi::drivers
