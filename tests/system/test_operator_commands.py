@@ -31,6 +31,9 @@ def test_status_calls_only_a_service_that_has_answered_healthy(serve, closed_url
     until(lambda: state() == "failing", "the transport is failing")
     server.send(1)
     until(lambda: "trouble  1 of 1 destinations failing" in server.cli("status"), "the destination is counted")
+    status = server.cli("status")
+    assert status.splitlines()[-1].startswith(f"  orders@{closed_url}  "), "the last lines stay on the screen"
+    assert re.search("action orders.*a destination is failing", status)
     server.reload(action("price", url=make_webhook().url))
     until(lambda: server.post(1, "price").is_success and state() == "healthy", "it has recovered")
 
@@ -44,7 +47,8 @@ def test_top_fits_the_terminal_with_trouble_first(serve, closed_url):
             top.expect("shows all\n")
             rows = top.said().split(CLEAR)[1].split("\n")
             assert len(rows) == 10 and max(map(len, rows)) <= 70
-            assert "flows: 13, in trouble: 1" in rows[0] and re.search("orders@.*failing", rows[2]) and rows[8].startswith("7 more rows")
+            assert "flows: 13, in trouble: 1" in rows[0] and re.search("orders@.*failing", rows[2]) and rows[8].startswith("8 more rows")
+            assert "can't be reached" in rows[3], "the reason is not cut off"
             end()
             assert top.wait() == status and top.echoes()
 

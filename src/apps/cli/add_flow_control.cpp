@@ -6,6 +6,8 @@
 #include <boost/json/serialize.hpp>
 #include <cmath>
 #include <iostream>
+#include <sstream>
+#include <utility>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/exchange.hpp"
@@ -96,21 +98,52 @@ void shorten_label(std::string& label, std::size_t bytes) {
   label = label.substr(0, character_at(bytes / 2)) + "…" + label.substr(character_at(label.size() - bytes / 2 + 1));
 }
 
+bool is_moving(const json::value& flow) {
+  return std::ranges::any_of(list(flow.as_object(), "destinations"), [](auto& row) {
+    return rate_text(row.as_object()) != "0" || text(row.as_object(), "pending") != "0";
+  });
+}
+
+/// The text of each row. The reason of a failure gets a line of its own if it does not fit; other details end with an ellipsis.
+std::vector<std::string> fit_rows(OverviewRows rows, std::size_t columns) {
+  for (auto& row : rows)
+    if (row.size() > 1) shorten_label(row[1], std::max<std::size_t>(columns * 3 / 10, 12));
+  const auto fit = [columns](const std::string& line) {
+    if (format_table({{line}}, columns) == line + "\n") return line + "\n";
+    auto cut = format_table({{line}}, std::max<std::size_t>(columns, 2) - 1);
+    return cut.insert(cut.size() - 1, "…");
+  };
+  std::istringstream table(format_table(rows));
+  std::vector<std::string> texts;
+  for (std::string line; const auto& row : rows) {
+    std::getline(table, line);
+    const auto details = printable(row.back());
+    const bool has_reason = row.size() > 2 && (row[2] == "failing" || row[2] == "refusing" || row[2] == "waiting") && line.ends_with("  " + details);
+    if (!has_reason || fit(line) == line + "\n") texts.push_back(fit(line));
+    else texts.push_back(format_table({{line.substr(0, line.size() - details.size())}}, columns) + fit("      " + details));
+  }
+  return texts;
+}
+
 /// Leaves the last row to the cursor.
 std::string overview_screen(const std::string& url, json::array flows) {
   const auto [columns, height] = Screen::size();
-  std::stable_sort(flows.begin(), flows.end(), [](const auto& a, const auto& b) { return trouble_level(a) > trouble_level(b); });
+  const auto rank = [](const json::value& flow) { return std::pair(trouble_level(flow), is_moving(flow)); };
+  std::stable_sort(flows.begin(), flows.end(), [&rank](const auto& a, const auto& b) { return rank(a) > rank(b); });
   const auto troubled = std::ranges::count_if(flows, [](auto& flow) { return trouble_level(flow) > 0; });
-  auto rows = overview_rows(flows, false);
-  std::string rest;
-  if (const auto room = std::max<std::size_t>(height, 4) - 2; rows.size() > room) {
-    rest = format_table({{std::to_string(rows.size() - room + 1) + " more rows: `flexiconnect flows list` shows all"}}, columns);
-    rows.resize(room - 1);
+  const auto rows = fit_rows(overview_rows(flows, false), columns);
+  std::string body;
+  for (std::size_t shown = 0, room = std::max<std::size_t>(height, 4) - 2; shown < rows.size(); ++shown) {
+    const auto lines = static_cast<std::size_t>(std::ranges::count(rows[shown], '\n'));
+    if (lines + (shown + 1 < rows.size() ? 1 : 0) > room) {
+      body += format_table({{std::to_string(rows.size() - shown) + " more rows: `flexiconnect flows list` shows all"}}, columns);
+      break;
+    }
+    body += rows[shown];
+    room -= lines;
   }
-  for (auto& row : rows)
-    if (row.size() > 1) shorten_label(row[1], std::max<std::size_t>(columns * 3 / 10, 12));
   const auto title = "flows: " + std::to_string(flows.size()) + ", in trouble: " + std::to_string(troubled) + "  " + url + "  (q quits)";
-  return "\x1b[H\x1b[2J" + format_table({{title}}, columns) + format_table(rows, columns) + rest;
+  return "\x1b[H\x1b[2J" + format_table({{title}}, columns) + body;
 }
 
 int print_overview(const Target& target, bool redraws) {

@@ -62,14 +62,24 @@ std::string transport_state(const json::object& system, const std::string& actio
   return text(way, "calls") == "0" ? "unused" : "healthy";
 }
 
+bool has_failing_destination(const json::object& system, const std::string& action) {
+  const auto is_failing = [&action](auto& row) { return text(row.as_object(), "state") == "failing" && text(row.as_object(), "action") == action; };
+  return std::ranges::any_of(list(system, "destinations"), is_failing);
+}
+
 void print_trouble(const json::object& system) {
+  constexpr int kMaxNamed = 5;
+  for (auto& entry : list(system, "outages"))
+    std::cout << "trouble  " << text(entry.as_object(), "action") << "  " << printable(text(entry.as_object(), "because")) << "\n";
   for (const auto* part : {"sources", "destinations"}) {
     const auto& rows = list(system, part);
     const auto failing = std::ranges::count_if(rows, [](auto& row) { return text(row.as_object(), "state") == "failing"; });
     if (failing > 0) std::cout << "trouble  " << failing << " of " << rows.size() << " " << part << " failing\n";
+    for (int named = 0; auto& row : rows)
+      if (text(row.as_object(), "state") == "failing" && ++named <= kMaxNamed)
+        std::cout << "  " << printable(text(row.as_object(), "label")) << "  " << printable(text(row.as_object(), "because")) << "\n";
+    if (failing > kMaxNamed) std::cout << "  and " << failing - kMaxNamed << " more: `flexiconnect flows list` shows all\n";
   }
-  for (auto& entry : list(system, "outages"))
-    std::cout << "trouble  " << text(entry.as_object(), "action") << "  " << printable(text(entry.as_object(), "because")) << "\n";
 }
 
 /// One figure a line; --json has them all.
@@ -84,7 +94,6 @@ void print_status(const json::object& system) {
         if (why.is_string() && why.as_string() != "ok") std::cout << "; " << part << ": " << printable(why.as_string());
     std::cout << "\n";
   }
-  print_trouble(system);
   for (auto& entry : list(system, "listening")) std::cout << "listening  " << text(entry.as_object(), "endpoint") << "\n";
   auto rates = [](const json::object& row) {
     const auto p50 = text(row, "p50_ms"), p99 = text(row, "p99_ms");
@@ -95,7 +104,7 @@ void print_status(const json::object& system) {
     auto& action = entry.as_object();
     std::cout << "action " << text(action, "action");
     rates(action);
-    std::cout << "\n";
+    std::cout << (has_failing_destination(system, text(action, "action")) ? "  a destination is failing\n" : "\n");
     for (auto& row : list(action, "ways")) {
       auto& way = row.as_object();
       std::cout << "  " << text(way, "via") << "  " << transport_state(system, text(action, "action"), way)
@@ -134,6 +143,7 @@ void print_status(const json::object& system) {
     for (auto& row : list(entry.as_object(), "addresses"))
       std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address") << "  " << text(row.as_object(), "state")
                 << "  calls " << text(row.as_object(), "calls") << "\n";
+  print_trouble(system);  // last, because the start scrolls off the screen
 }
 
 }  // namespace
