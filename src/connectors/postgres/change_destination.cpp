@@ -2,11 +2,9 @@
 // Applies change events in order, many to a transaction. A refused change aborts its transaction and is found by halving the batch.
 // With `create=yes` it then waits instead of becoming a dead letter. A migration has its own transaction and thread, and may outlast a delivery.
 // Recovery: the cursor row is written in the same transaction. Without a journal, changes are applied again, which leads to the same rows.
-// Checkpoint: "OFFSET WRITER" of the last change applied. A cursor row that is behind it shows that the database has lost commits.
 #include "connectors/postgres/change_destination.hpp"
 
 #include <atomic>
-#include <charconv>
 #include <future>
 
 #include "connectors/postgres/change_applier.hpp"
@@ -18,6 +16,7 @@
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
 #include "drivers/endpoint/first_run.hpp"
+#include "tables/mirror_checkpoint.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -39,12 +38,11 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
   void report_warnings_to(Warn sink) override { triggers_.report_warnings_to(warn_ = std::move(sink)); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    std::from_chars(checkpoint.data(), checkpoint.data() + checkpoint.size(), applied_offset_);
-    applied_writer_ = checkpoint.substr(checkpoint.find(' ') + 1);
+    applied_ = tables::MirrorCheckpoint::parse(checkpoint);
     return core::ok();
   }
 
-  std::string checkpoint() const override { return applied_writer_.empty() ? "" : std::to_string(applied_offset_) + " " + applied_writer_; }
+  std::string checkpoint() const override { return applied_.str(); }
 
   Result<void> deliver(const core::Delivery& delivery) override {
     suspects_record_ = false;
@@ -132,7 +130,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (!writer.empty()) {
       FLEXI_TRY(cursor_, CursorRow::load(home_, writer));
     }
-    return triggers_.prepare(home_, cursor_ ? &*cursor_ : nullptr, applied_writer_);
+    return triggers_.prepare(home_, cursor_ ? &*cursor_ : nullptr, applied_.writer);
   }
 
   void close() {
@@ -148,8 +146,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
   void mark_stored(core::Outgoing& outgoing) {
     outgoing.stored = true;
-    applied_offset_ = outgoing.offset;
-    if (cursor_) applied_writer_ = cursor_->writer();
+    applied_.offset = static_cast<std::int64_t>(outgoing.offset);
+    if (cursor_) applied_.writer = cursor_->writer();
   }
 
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
@@ -235,8 +233,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     std::string sql = "BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL TimeZone = 'UTC'; SET LOCAL row_security = off;"
                       "SET LOCAL extra_float_digits = 3; SET LOCAL jit = off;";
     sql.append(triggers_.statement()).append("SELECT ").append(kDurableCommit);
-    const auto cursors = cursor_ ? cursor_->table() : "", writer = quoted_literal(applied_writer_), offset = std::to_string(applied_offset_);
-    if (cursor_ && !applied_writer_.empty()) sql += " FROM " + cursors + " WHERE writer = " + writer + " AND last_offset >= " + offset;
+    const auto cursors = cursor_ ? cursor_->table() : "", writer = quoted_literal(applied_.writer), offset = std::to_string(applied_.offset);
+    if (cursor_ && !applied_.writer.empty()) sql += " FROM " + cursors + " WHERE writer = " + writer + " AND last_offset >= " + offset;
     FLEXI_TRY(const auto rows, home_.connection->run(sql, kTimeLimit));
     if (rows.size() > 0) return core::ok();
     const auto accept = "INSERT INTO " + cursors + " VALUES (" + writer + ", " + offset + ", 0) ON CONFLICT (writer) DO UPDATE SET last_offset = " + offset;
@@ -264,8 +262,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
   const WriteOptions options_;
   std::set<std::string> value_warnings_;  ///< each is given once
   TriggerPolicy triggers_;
-  std::string applied_writer_;
-  std::uint64_t applied_offset_ = 0;
+  tables::MirrorCheckpoint applied_;
   bool suspects_record_ = false;
   SharedConnection shared_{address_, [this] { return is_closing_.load(); }};
   Table home_;  ///< the connection, and the schema of the cursor row

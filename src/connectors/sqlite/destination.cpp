@@ -2,18 +2,17 @@
 // Invariant: the writer's row of `flexiconnect_cursors` is read and updated in the transaction of its records, and never passes a rejected record
 //   whose outcome is not committed.
 // Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds. The row "WRITER/fence" has a cluster's token.
-// Checkpoint of a mirror: "OFFSET WRITER" of the last change. A cursor row that is behind it shows that the file was restored or replaced.
 #include "connectors/sqlite/destination.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 
 #include "drivers/endpoint/destination_warnings.hpp"
+#include "tables/mirror_checkpoint.hpp"
 #include "tables/writer_cursor.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -29,11 +28,10 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_writer_.empty() ? "" : std::to_string(applied_offset_) + " " + applied_writer_; }
+  std::string checkpoint() const override { return applied_.str(); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    std::from_chars(checkpoint.data(), checkpoint.data() + checkpoint.size(), applied_offset_);
-    applied_writer_ = checkpoint.substr(checkpoint.find(' ') + 1);
+    applied_ = tables::MirrorCheckpoint::parse(checkpoint);
     return core::ok();
   }
 
@@ -129,8 +127,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     }
     for (auto& outgoing : records.first(count)) outgoing.stored = true;
     skipped_records_ += duplicates;
-    applied_offset_ = cursor.last_offset;
-    applied_writer_ = options_.is_mirror() ? delivery.writer : "";
+    applied_.offset = cursor.last_offset;
+    applied_.writer = options_.is_mirror() ? delivery.writer : "";
     return std::optional<Failure>();
   }
 
@@ -144,7 +142,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     FLEXI_TRY(session_->execute("CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, last_offset INTEGER, accepted_until INTEGER)"));
     FLEXI_TRY(fence_ ? check_fence(std::string(delivery.writer) + "/fence") : core::ok());
     FLEXI_TRY(const auto cursor, load_cursor(delivery.writer));
-    if (applied_writer_ != delivery.writer || cursor.last_offset >= applied_offset_) return cursor;
+    if (applied_.writer != delivery.writer || cursor.last_offset >= applied_.offset) return cursor;
     return core::unavailable("the mirror has lost changes that were applied: its file was restored, replaced or deleted. Use --restart. In a server, remove "
                              "the destination, add it under another name, and use `flexiconnect sources reset`");
   }
@@ -172,8 +170,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   std::unique_ptr<Session> session_;
   std::unique_ptr<Applier> applier_;
   std::optional<std::int64_t> fence_;
-  std::string applied_writer_;
-  std::int64_t applied_offset_ = 0, data_version_ = 0;
+  tables::MirrorCheckpoint applied_;
+  std::int64_t data_version_ = 0;
   std::size_t transaction_records_ = 16'384;
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };

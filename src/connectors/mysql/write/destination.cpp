@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Invariant: the writer's cursor row is updated in the transaction of its records, and never passes a rejected record whose outcome is not committed.
-// Checkpoint of a mirror: "OFFSET WRITER" of the last change. A cursor row that is behind it shows that the database was restored.
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <utility>
 
 #include "connectors/mysql/mysql.hpp"
@@ -12,6 +10,7 @@
 #include "connectors/mysql/write/cursor_table.hpp"
 #include "drivers/endpoint/connection_pool.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
+#include "tables/mirror_checkpoint.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -32,11 +31,10 @@ class TableDestination final : public core::Destination, public drivers::Warning
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_writer_.empty() ? "" : std::to_string(applied_offset_) + " " + applied_writer_; }
+  std::string checkpoint() const override { return applied_.str(); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    std::from_chars(checkpoint.data(), checkpoint.data() + checkpoint.size(), applied_offset_);
-    applied_writer_ = checkpoint.substr(checkpoint.find(' ') + 1);
+    applied_ = tables::MirrorCheckpoint::parse(checkpoint);
     return core::ok();
   }
 
@@ -86,7 +84,7 @@ class TableDestination final : public core::Destination, public drivers::Warning
     const auto applier = make_applier(session, delivery);
     FLEXI_TRY(applier->open());
     FLEXI_TRY(cursor_, writer_.empty() ? tables::WriterCursor() : load_cursor(session, writer_));
-    if (!writer_.empty() && applied_writer_ == writer_ && cursor_.last_offset < applied_offset_)
+    if (!writer_.empty() && applied_.writer == writer_ && cursor_.last_offset < applied_.offset)
       return core::unavailable("the mirror has lost changes that were applied: its database was restored or replaced. Use --restart. In a server, remove the "
                                "destination, add it under another name, and use `flexiconnect sources reset`");
     auto records = delivery.records;
@@ -158,8 +156,8 @@ class TableDestination final : public core::Destination, public drivers::Warning
     FLEXI_TRY(session.execute("COMMIT"));
     for (auto& outgoing : records) outgoing.stored = true;
     skipped_records_ += session.take_skipped_rows();
-    applied_offset_ = cursor_.last_offset;
-    applied_writer_ = options_.is_mirror() ? writer_ : "";
+    applied_.offset = cursor_.last_offset;
+    applied_.writer = options_.is_mirror() ? writer_ : "";
     return core::ok();
   }
 
@@ -167,10 +165,10 @@ class TableDestination final : public core::Destination, public drivers::Warning
   drivers::ConnectionPool<Connection> pool_;
   Warn warn_;  ///< empty once the server has been checked
   std::optional<std::int64_t> fence_;
-  std::string writer_, applied_writer_;
+  std::string writer_;
+  tables::MirrorCheckpoint applied_;
   tables::WriterCursor cursor_;
   Clock::time_point deadline_;
-  std::int64_t applied_offset_ = 0;
   std::size_t transaction_records_ = 16'384;
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };
