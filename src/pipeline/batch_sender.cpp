@@ -2,6 +2,7 @@
 #include "pipeline/batch_sender.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace flexi::pipeline {
 
@@ -14,6 +15,8 @@ constexpr std::size_t kMinDeliveryRecords = 64;
 constexpr int kMaxFailuresAlone = 3;
 constexpr std::size_t kDiagnosisRecords = 16;
 constexpr std::chrono::seconds kReleaseAfter{20};
+/// A destination whose pauses are shorter keeps its connection even beyond ServerSlots::kMaxIdle, or it would connect for each message.
+constexpr std::chrono::seconds kBusyPause{2};
 
 }  // namespace
 
@@ -31,6 +34,7 @@ Result<Timestamp> BatchSender::send() {
   if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
   if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.retries().is_failing())) return Scheduler::kWhenWoken;
   release_at_ = cursor_.now() + kReleaseAfter;
+  if (std::exchange(is_idle_, false)) is_busy_ = cursor_.now() < idle_since_ + kBusyPause;
 
   if (!resumed_) {
     resume_destination();
@@ -44,8 +48,14 @@ Result<Timestamp> BatchSender::send() {
 }
 
 Timestamp BatchSender::release_when_idle() {
+  auto* resources = dynamic_cast<core::IdleResources*>(cursor_.destination()->ordered.get());
+  if (!std::exchange(is_idle_, true)) {
+    idle_since_ = cursor_.now();
+    if (resources && !slot_.keep_idle(cursor_.destination()->identity.address)) release_at_ = is_busy_ ? idle_since_ + kBusyPause : idle_since_;
+  }
   if (cursor_.now() < release_at_) return release_at_;
-  if (auto* resources = dynamic_cast<core::IdleResources*>(cursor_.destination()->ordered.get())) resources->release();
+  if (resources) resources->release();
+  slot_.end_idle();
   outgoing_ = {};
   cursor_.window().items().shrink_to_fit();
   return release_at_ = Scheduler::kWhenWoken;

@@ -36,6 +36,9 @@ class BatchSender {
   std::size_t batch_limit_ = kMaxDeliveryRecords;
   BatchSize size_{kMaxDeliveryBytes};
   core::Timestamp release_at_ = Scheduler::kWhenWoken;
+  core::Timestamp idle_since_{};
+  bool is_idle_ = true;
+  bool is_busy_ = false;  ///< its last pause was short
   core::Offset suspect_ = 0;
   int failures_alone_ = 0;  ///< of the suspect
 };

@@ -33,7 +33,26 @@ void ServerSlots::Claim::release() {
   if (has_slot_) free_slot();
 }
 
+bool ServerSlots::Claim::keep_idle(std::string_view address) {
+  const auto name = server_of(address);
+  if (name.empty() || idle_at_) return true;
+  const std::lock_guard lock(slots_.mutex_);
+  auto& server = slots_.servers_[std::string(name)];
+  if (server.idle >= kMaxIdle) return false;
+  server.idle += 1;
+  idle_at_ = &server;
+  return true;
+}
+
+void ServerSlots::Claim::end_idle() {
+  if (!idle_at_) return;
+  const std::lock_guard lock(slots_.mutex_);
+  idle_at_->idle -= 1;
+  idle_at_ = nullptr;
+}
+
 void ServerSlots::Claim::cancel() {
+  end_idle();
   if (!server_) return;
   const std::lock_guard lock(slots_.mutex_);
   if (has_slot_) free_slot();

@@ -20,6 +20,8 @@ class ServerSlots {
  public:
   /// Destinations whose last delivery failed get only some of the slots, so that locked tables do not delay the others.
   static constexpr std::size_t kSlots = 12, kSlotsForFailing = 6;
+  /// How many destinations may keep a connection of their own while they have nothing to deliver.
+  static constexpr std::size_t kMaxIdle = 32;
 
   /// One sender's slot, or its place in the queue.
   class Claim {
@@ -35,6 +37,9 @@ class ServerSlots {
     /// Frees the slot, but keeps a place in the queue.
     void release();
     void cancel();
+    /// @return whether the destination may keep its connection, until end_idle() or cancel()
+    bool keep_idle(std::string_view address);
+    void end_idle();
 
    private:
     void free_slot();
@@ -43,12 +48,13 @@ class ServerSlots {
     ServerSlots& slots_;
     Scheduler::Task& task_;
     Server* server_ = nullptr;  ///< null: it neither waits nor has a slot
+    Server* idle_at_ = nullptr;
     bool has_slot_ = false, is_failing_ = false;
   };
 
  private:
   struct Server {
-    std::size_t used = 0, used_by_failing = 0;
+    std::size_t used = 0, used_by_failing = 0, idle = 0;
     std::list<Claim*> waiting;
   };
 

@@ -15,6 +15,7 @@ from flow_support import lines
 from mysql_system import Mysql
 from postgres_system import Postgres
 from program import BINARY, Instance
+from redis_system import Redis
 from waiting import eventually
 
 MAX_CONNECTIONS = 12
@@ -176,6 +177,15 @@ def test_a_missing_standby_is_named_and_backends_do_not_pile_up(database, tmp_pa
         finally:
             set_standby("")
         eventually(lambda: database.run("SELECT flow FROM replicated ORDER BY 1") == [(n,) for n in flows], "each is stored once", seconds=90)
+
+
+def test_only_some_idle_destinations_keep_their_connection(tmp_path):
+    flows = range(45)
+    with started(Redis, tmp_path) as redis, serving(tmp_path, hooks(redis.destination("out") for _ in flows)) as (_, client):
+        for number in (1, 2):
+            post(client, flows, round=number)
+            eventually(lambda number=number: redis.client.xlen("out") == number * len(flows), "each has delivered", seconds=60)
+            eventually(lambda: len(redis.client.client_list()) <= 32 + 1, "the others close long before the idle time-out", seconds=15)
 
 
 @pytest.mark.skipif(BINARY.parent.name in ("asan", "tsan"), reason="sanitizers need the address space")
