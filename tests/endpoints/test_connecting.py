@@ -24,6 +24,7 @@ def test_connection_strings_of_providers_are_valid(tmp_path):
         postgres + "application_name=shop&target_session_attrs=read-write&keepalives=1&keepalives_idle=30",
         postgres + "pgbouncer=true&connection_limit=1&supa=base-pooler.x",
         postgres + "sslmode=verify-full&sslrootcert=system&sslnegotiation=direct",
+        postgres + "ssl=true&client_encoding=UTF8&schema=public",
         mongodb + "ssl=true&replicaSet=globaldb&retrywrites=false&maxIdleTimeMS=120000&appName=@shop@",
         mongodb + "uuidRepresentation=standard&w=majority&wtimeoutMS=2500&readConcernLevel=majority",
         "mysql://u:p@localhost/shop/orders?ssl-mode=REQUIRED&charset=utf8mb4&reconnect=true",
@@ -34,6 +35,7 @@ def test_connection_strings_of_providers_are_valid(tmp_path):
     assert checked.returncode == 0, checked.stderr
     wrong = {"connect_timeout=5s": "number of seconds", "target_session_attrs=master": "prefer-standby", "conect_timeout=5": "has no option"}
     wrong["sslrootcert=system&sslmode=require"] = "requires sslmode=verify-full"
+    wrong |= {"ssl=true&sslmode=prefer": "contradicts", "ssl=on": "true or false", "client_encoding=latin1": "must be utf8", "schema=sales": "sales.TABLE"}
     errors = check_config(tmp_path, [postgres + option for option in wrong]).stderr
     assert all(text in errors for text in wrong.values()), errors
 

@@ -217,12 +217,13 @@ def test_mistakes_in_postgres_end_a_first_copy(shop, pg_database, tmp_path):
 def test_a_missing_privilege_or_index_ends_a_first_copy(shop, pg_database, tmp_path):
     role = f"guest_{pg_database.name}"
     pg_database.run(f"""CREATE ROLE {role} LOGIN PASSWORD '{postgres.PASSWORD}'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;
-        CREATE TABLE loose (id int, n int); GRANT ALL ON orders TO {role}""")
+        CREATE TABLE loose (id int, n int); GRANT ALL ON orders TO {role}; CREATE SCHEMA closed""")
     guest = shop.replace("//postgres:", f"//{role}:")
     mistakes = {
         f"{shop}/loose?upsert=n": "CREATE UNIQUE INDEX",
         f"{shop}/loose?id=key": "ADD COLUMN",
         f"{guest}/loose": "it needs INSERT",
+        f"{guest}/closed.orders": "it needs USAGE",
         f"{guest}/orders": "GRANT SELECT, INSERT, UPDATE",
         f"{guest}/orders?apply=changes": "GRANT SELECT, INSERT, UPDATE",
         f"{guest}/new?create=yes": "GRANT CREATE ON SCHEMA public",

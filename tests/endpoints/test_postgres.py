@@ -405,3 +405,14 @@ def test_the_options_of_libpq_reach_the_server(server, tmp_path):
         with copying(tmp_path, "in.jsonl", server.destination("sessions") + options) as copy:
             copy.finish()
         assert server.run(f"SELECT * FROM {schema}.sessions") == [(1, "shop")]
+
+
+def test_the_options_of_other_clients_apply(server, tmp_path):
+    columns = "(n int, is_encrypted boolean DEFAULT is_encrypted())"
+    server.run(f"""CREATE FUNCTION is_encrypted() RETURNS boolean LANGUAGE sql AS 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()';
+        CREATE SCHEMA shadow; CREATE TABLE shadow.prisma {columns}; CREATE TABLE prisma {columns}""")
+    for number, ssl in enumerate(["true", "false"]):
+        append_lines(tmp_path / "in.jsonl", [b'{"n":%d}' % number])
+        with copying(tmp_path, "in.jsonl", server.destination(f"prisma?ssl={ssl}&client_encoding=utf8&schema=public&options=-csearch_path%3Dshadow")) as copy:
+            copy.finish()
+    assert server.run("SELECT * FROM public.prisma ORDER BY n") == [(0, True), (1, False)]

@@ -20,13 +20,20 @@ inline bool is_driver_option(std::string_view name) {
   return std::ranges::count(kNames, name) > 0;
 }
 
+/// Whether the option belongs to other clients, and TableAddress interprets it.
+inline bool is_provider_option(std::string_view name) { return name == "ssl" || name == "client_encoding" || name == "schema"; }
+
 /// Whether the option concerns the connection rather than the tables.
-inline bool is_connection_option(std::string_view name) { return name.starts_with("ssl") || name == "channel_binding" || is_driver_option(name); }
+inline bool is_connection_option(std::string_view name) {
+  return name.starts_with("ssl") || name == "channel_binding" || is_driver_option(name) || is_provider_option(name);
+}
 
 /// Endpoint::read_options(), which also accepts libpq's options, and ignores those that only tune other clients.
 inline core::Result<void> read_own_options(drivers::Endpoint endpoint, const runtime::Describe& describe) {
   static constexpr std::string_view kIgnored[] = {"connection_limit", "pgbouncer", "pool_timeout", "sslnegotiation", "supa"};
-  std::erase_if(endpoint.options, [](const auto& option) { return is_driver_option(option.first) || std::ranges::count(kIgnored, option.first) > 0; });
+  std::erase_if(endpoint.options, [](const auto& option) {
+    return is_driver_option(option.first) || is_provider_option(option.first) || std::ranges::count(kIgnored, option.first) > 0;
+  });
   return endpoint.read_options(describe);
 }
 

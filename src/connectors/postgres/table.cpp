@@ -57,7 +57,20 @@ std::string sslmode_of(const drivers::Endpoint& endpoint, const TableAddress::Tl
   const auto inherited = environment_variable("PGSSLMODE");
   const bool is_given = std::ranges::any_of(endpoint.options, [](auto& option) { return option.first == "sslmode"; });
   if (!is_given && tls.sslrootcert == "system") return "verify-full";
+  if (!is_given && endpoint.option("ssl") == "true") return inherited.starts_with("verify") ? inherited : "require";  // as libpq reads it
+  if (!is_given && endpoint.option("ssl") == "false") return "disable";
   return is_given || inherited.empty() || inherited == "disable" || inherited == "allow" ? tls.sslmode : inherited;
+}
+
+Result<void> check_provider_options(const drivers::Endpoint& endpoint, const std::string& sslmode) {
+  const auto ssl = endpoint.option("ssl"), schema = endpoint.option("schema"), encoding = runtime::folded(endpoint.option("client_encoding"));
+  if (!ssl.empty() && ssl != "true" && ssl != "false") return endpoint.wrong("option ssl must be true or false; sslmode has further choices");
+  if (ssl == "true" && sslmode != "require" && !sslmode.starts_with("verify"))
+    return endpoint.wrong("ssl=true contradicts sslmode=" + sslmode + ": remove one");
+  if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
+    return endpoint.wrong("option client_encoding must be utf8; the server converts from the database's encoding");
+  if (!schema.empty() && schema != "public") return endpoint.wrong("option schema must be public: remove it, and name tables as " + schema + ".TABLE");
+  return core::ok();
 }
 
 Result<std::map<std::string, std::string>> driver_keywords(const drivers::Endpoint& endpoint) {
@@ -100,7 +113,8 @@ Result<TableAddress> TableAddress::of(const drivers::Endpoint& endpoint, const T
   if (slash == 0 || table.empty() || table.find('/') != table.npos)
     return endpoint.wrong("names no table: write postgres://user:password@host/database/table, or schema.table");
   FLEXI_TRY(auto address, of_database(endpoint, tls));
-  address.set_table(table);
+  const auto schema = endpoint.option("schema");
+  address.set_table(schema.empty() || table.find('.') != table.npos ? table : schema + "." + table);
   return address;
 }
 
@@ -118,6 +132,7 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
   const auto sslmode = sslmode_of(endpoint, tls);
   const auto sslrootcert = tls.sslrootcert.empty() ? environment_variable("PGSSLROOTCERT") : tls.sslrootcert;
   if (tls.sslrootcert == "system" && sslmode != "verify-full") return endpoint.wrong("sslrootcert=system requires sslmode=verify-full");
+  FLEXI_TRY(check_provider_options(endpoint, sslmode));
   FLEXI_TRY(const auto passed, driver_keywords(endpoint));
   TableAddress address{.name = endpoint.name};
   for (auto& host : endpoint.hosts_or("localhost", kConnector.addressing.default_ports.front())) {
@@ -172,16 +187,11 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
   return failure;
 }
 
-Result<Table> Table::open(const TableAddress& address, const std::function<bool()>& interrupted) {
-  Table table;
-  FLEXI_TRY(table.connection, connect(address, interrupted));
-  if (const auto described = table.describe(address); !described) return with_suggested_table(described.error(), *table.connection, address);
-  return table;
-}
-
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
   auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) {
+    if (over.state() == "42501")
+      return core::permission_denied(address.name + ": the role lacks a privilege: it needs USAGE on the table's schema", found.error().detail);
     found.error().sent = core::Sent::no;
     return about(address, std::move(found).error());
   }

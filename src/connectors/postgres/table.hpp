@@ -59,9 +59,7 @@ struct Table {
   bool has_children = false;  ///< by inheritance, so that its unique indexes do not cover them
   std::map<std::string, Column, std::less<>> columns{};
 
-  /// @return unavailable or not_found, naming the server or the table and the remedy
-  static core::Result<Table> open(const TableAddress& address, const std::function<bool()>& interrupted = {});
-  /// Reads the definition again.
+  /// Reads the definition. @return not_found, naming the table and the remedy
   core::Result<void> describe(const TableAddress& address) { return describe(address, *connection); }
   core::Result<void> describe(const TableAddress& address, pg::BlockingConnection& over);
   /// Null: there is no such column.
