@@ -61,7 +61,10 @@ std::size_t receive(Connection& connection) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 5) return std::fputs("go_calls ADDRESS CONNECTIONS AT_ONCE SECONDS\n", stderr), 2;
+  if (argc != 5) {
+    std::fputs("go_calls ADDRESS CONNECTIONS AT_ONCE SECONDS\n", stderr);
+    return 2;
+  }
   std::vector<Connection> connections(std::stoul(argv[2]));
   const auto at_once = std::stoul(argv[3]);
   const auto seconds = std::stod(argv[4]);
@@ -78,7 +81,10 @@ int main(int argc, char** argv) {
   for (; took.count() < seconds; took = Clock::now() - begin) {
     epoll_event events[64];
     const int ready = ::epoll_wait(poll, events, std::size(events), 10'000);
-    if (ready <= 0) return std::fputs("no answer in 10 s\n", stderr), 1;
+    if (ready <= 0) {
+      std::fputs("no answer in 10 s\n", stderr);
+      return 1;
+    }
     for (int i = 0; i < ready; ++i) {
       auto& connection = *static_cast<Connection*>(events[i].data.ptr);
       const auto answers = receive(connection);

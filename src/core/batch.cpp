@@ -41,7 +41,10 @@ enum EntryFlag : unsigned {
 
 constexpr auto kDigitPairs = [] {
   std::array<char, 512> pairs{};
-  for (std::size_t byte = 0; byte < 256; ++byte) pairs[2 * byte] = "0123456789abcdef"[byte >> 4], pairs[2 * byte + 1] = "0123456789abcdef"[byte & 15];
+  for (std::size_t byte = 0; byte < 256; ++byte) {
+    pairs[2 * byte] = "0123456789abcdef"[byte >> 4];
+    pairs[2 * byte + 1] = "0123456789abcdef"[byte & 15];
+  }
   return pairs;
 }();
 

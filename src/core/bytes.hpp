@@ -36,7 +36,10 @@ class ByteReader {
   }
 
   std::string_view bytes(std::uint64_t count) {
-    if (count > remaining()) return fail(), std::string_view();
+    if (count > remaining()) {
+      fail();
+      return std::string_view();
+    }
     next_ += count;
     return {next_ - count, count};
   }
@@ -46,7 +49,10 @@ class ByteReader {
   bool failed() const { return failed_; }
 
  private:
-  void fail() { failed_ = true, next_ = end_; }
+  void fail() {
+    failed_ = true;
+    next_ = end_;
+  }
 
   const char *next_, *end_;
   bool failed_ = false;

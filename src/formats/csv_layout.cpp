@@ -52,16 +52,26 @@ Sample take_sample(std::string_view head, More more, const TextForm& form, CsvSy
     const bool unclosed = row.problem == CsvRows::Row::Problem::unclosed_quote;
     const auto cells = unclosed ? std::vector<std::string_view>{"\""} : rows.cells();
     if (const auto filled = filled_width(cells); filled > 0) {
-      sample.rows.push_back({{cells.begin(), cells.end()}, filled, start.offset, start.offset + row.bytes, start.line, after_blank, row});
+      sample.rows.push_back({.cells = {cells.begin(), cells.end()},
+                             .filled = filled,
+                             .begin = start.offset,
+                             .end = start.offset + row.bytes,
+                             .line = start.line,
+                             .after_blank = after_blank,
+                             .syntax = row});
       if (!unclosed) widths[cells.size()] += 1;
     }
     after_blank = filled_width(cells) == 0;
-    start.offset += row.bytes, start.line += row.line_ends;
+    start.offset += row.bytes;
+    start.line += row.line_ends;
   }
   // The first row wins a tie, unless it could be a title.
-  for (const auto [width, count] : widths)
-    if (count > sample.agreeing || (count == sample.agreeing && (sample.width == 1 || width == sample.rows.front().cells.size())))
-      sample.width = width, sample.agreeing = count;
+  for (const auto [width, count] : widths) {
+    if (count > sample.agreeing || (count == sample.agreeing && (sample.width == 1 || width == sample.rows.front().cells.size()))) {
+      sample.width = width;
+      sample.agreeing = count;
+    }
+  }
   if (!sample.rows.empty() && sample.width == 1 && sample.rows.front().cells.size() > 1) sample.width = sample.rows.front().cells.size();
   sample.agreeing = static_cast<std::size_t>(std::ranges::count_if(sample.rows, [&](auto& row) { return sample.fits(row); }));
   if (!sample.rows.empty() && sample.rows.front().syntax.has_stray_quotes && sample.agreeing > 0) --sample.agreeing;
@@ -72,7 +82,10 @@ Sample take_sample(std::string_view head, More more, const TextForm& form, CsvSy
 Start find_start(std::string_view head, const TextForm& form, std::int64_t skip) {
   Start start{.offset = std::min(form.start.mark_bytes, head.size())};
   const auto line_end = [&] { return std::min(form.find_line_end(head, start.offset), head.size()); };
-  for (; skip > 0; --skip) start.offset = line_end(), ++start.line;
+  for (; skip > 0; --skip) {
+    start.offset = line_end();
+    ++start.line;
+  }
   std::string buffer;
   const auto line = form.without_line_end(form.decode(head.substr(start.offset, line_end() - start.offset), buffer).value_or(""));
   if (line.find_last_not_of('\r') == 4 && line.starts_with("sep=")) return {line_end(), start.line + 1, line[4]};

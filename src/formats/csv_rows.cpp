@@ -33,15 +33,25 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
     const auto whole = decoded.value_or(raw);
     auto line = form_.without_line_end(whole);
     while (line.ends_with('\r')) line.remove_suffix(1);  // CR LF written in Windows' text mode is CR CR LF
-    if (!in_quotes && (!syntax_.quotes || line.find('"') == line.npos)) return split_plain(line), finish(end);
+    if (!in_quotes && (!syntax_.quotes || line.find('"') == line.npos)) {
+      split_plain(line);
+      return finish(end);
+    }
 
-    if (!in_quotes) first_line_bytes = end, content_.clear(), ends_.clear();
+    if (!in_quotes) {
+      first_line_bytes = end;
+      content_.clear();
+      ends_.clear();
+    }
     const auto result = add_line(line, whole.substr(line.size()), in_quotes);
     if (result == LineResult::malformed || (result == LineResult::continues && row.unterminated)) return reject_first_line();
     position = searched = end;
     if (result == LineResult::continues) continue;
     cells_.clear();
-    for (std::size_t begin = 0; const auto cell_end : ends_) cells_.push_back(std::string_view(content_).substr(begin, cell_end - begin)), begin = cell_end;
+    for (std::size_t begin = 0; const auto cell_end : ends_) {
+      cells_.push_back(std::string_view(content_).substr(begin, cell_end - begin));
+      begin = cell_end;
+    }
     return finish(end);
   }
 }
@@ -88,7 +98,10 @@ CsvRows::LineResult CsvRows::add_line(std::string_view line, std::string_view li
     auto end = line.npos;
     if (in_quotes || (first < line.size() && line[first] == '"')) {
       const auto closed = append_quoted(line, in_quotes ? 0 : first + 1);
-      if (closed == line.npos) return content_ += line_end, LineResult::continues;
+      if (closed == line.npos) {
+        content_ += line_end;
+        return LineResult::continues;
+      }
       end = skip_spaces(closed);
       if (end < line.size() && line[end] != syntax_.delimiter) {
         if (in_quotes) return LineResult::malformed;

@@ -47,7 +47,9 @@ class MultilineParser final : public RecordParser {
       if (entry_.bytes > 0 && !continues(line)) return finish();
       if (entry_.bytes == 0) value_.clear();
       value_.append(line.value).push_back('\n');
-      entry_.bytes += line.bytes, entry_.line_ends += line.line_ends, entry_.unterminated = line.unterminated;
+      entry_.bytes += line.bytes;
+      entry_.line_ends += line.line_ends;
+      entry_.unterminated = line.unterminated;
     }
     return more == More::coming && entry_.bytes < kMaxEntryBytes ? Parsed() : finish();
   }

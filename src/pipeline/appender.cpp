@@ -46,7 +46,14 @@ core::Offset Appender::add(const core::Entry& entry, std::uint64_t digest, const
   const auto offset = row_.first + batch.size();
   batch.add(entry);
   if (entry.text_id.empty()) spans_.add(entry.position_id.position);
-  else transaction_.keys.push_back({flow_row_.id, offset, std::string(entry.text_id), digest, targets, now_, entry.expires_at});
+  else
+    transaction_.keys.push_back({.flow = flow_row_.id,
+                                 .offset = offset,
+                                 .id = std::string(entry.text_id),
+                                 .digest = digest,
+                                 .targets = targets,
+                                 .at = now_,
+                                 .expires_at = entry.expires_at});
   if (!entry.text_id.empty() && !entry.input_id.empty()) spans_.add(output_position(entry.input_id));  // so that its input finds it
   return offset;
 }
@@ -59,7 +66,10 @@ void Appender::add_batch(std::shared_ptr<const core::Batch> batch, const Spans& 
     auto& merged = open_batch(targets, hops);
     for (std::size_t i = 0; i < batch->size(); ++i) merged.add((*batch)[i]);
   }
-  for (const auto [low, high] : spans.all()) spans_.add(low), spans_.add(high);
+  for (const auto [low, high] : spans.all()) {
+    spans_.add(low);
+    spans_.add(high);
+  }
 }
 
 core::Result<void> Appender::add_again(core::Entry entry, core::RowId cursor, std::optional<std::uint64_t> digest) {

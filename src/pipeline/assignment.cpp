@@ -34,7 +34,10 @@ std::map<core::RowId, std::string> assign(const core::Members& members, std::chr
   std::map<core::RowId, std::string> result;
   for (auto [endpoint, owner] : owners) {
     const auto* other = least_loaded(candidates[endpoint]);
-    if (other->silent_for <= max_silence && load[owner] > load[other] + 1) --load[owner], ++load[owner = other];
+    if (other->silent_for <= max_silence && load[owner] > load[other] + 1) {
+      --load[owner];
+      ++load[owner = other];
+    }
     result[endpoint] = owner->id;
   }
   return result;

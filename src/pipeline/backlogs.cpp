@@ -47,11 +47,13 @@ struct Pipeline::Impl::Evacuation {
       if (outcome == Outcome::moved) {
         transaction.change(cursor).added.accepted -= 1;
         transaction.change(to.id).added.accepted += 1;
-        row.flow = to.flow, row.cursor = to.id;
+        row.flow = to.flow;
+        row.cursor = to.id;
         row.entry = scoped(core::Entry::decode(row.entry)).encode();
       } else {
         row.state = outcome == Outcome::dead ? HeldRow::State::dead : HeldRow::State::discarded;
-        row.at = appender.now(), row.reason = reason;
+        row.at = appender.now();
+        row.reason = reason;
         if (outcome == Outcome::discarded) row.entry.clear();
       }
       hold(transaction, std::move(row));
@@ -93,7 +95,10 @@ Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorR
       Appender appender(to.flow, transaction);
       FLEXI_TRY(const auto count, how.stage(from, cursor.id, window, transaction, appender));
       if (count == 0) break;
-      if (moved.messages > 0 && budget.expired()) return moved.more = true, moved;
+      if (moved.messages > 0 && budget.expired()) {
+        moved.more = true;
+        return moved;
+      }
       appender.finish();
       FLEXI_TRY(commit(transaction));
       writes.unlock();

@@ -70,8 +70,12 @@ Result<std::vector<std::string>> Pipeline::set_paused(const std::string& name, b
     const auto& label = source.spec.identity.label;
     if (name != label && (paused || name != source.action)) continue;
     FLEXI_TRY(const auto ids, impl_->rows_of(source));
-    if ((std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0) != paused)
-      for (const auto id : ids) sources.push_back(id), transaction.pauses.push_back({id, reason});
+    if ((std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0) != paused) {
+      for (const auto id : ids) {
+        sources.push_back(id);
+        transaction.pauses.push_back({id, reason});
+      }
+    }
     labels.push_back(label);
   }
   const auto destinations = impl_->destinations_named(name);
@@ -158,7 +162,11 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
     const auto generation = std::to_string(core::to_unix_micros(impl_->environment.scheduler.now()) / 1000);
     row.checkpoint.clear();
     if (source.spec.reset == SourceSpec::Reset::reader) row.reader = source.spec.reader(row.first_action) + "-" + generation;
-    if (new_ids) row.id_seed += "\n" + generation, row.first_display += "~" + generation, row.digest_ids_left = 0;
+    if (new_ids) {
+      row.id_seed += "\n" + generation;
+      row.first_display += "~" + generation;
+      row.digest_ids_left = 0;
+    }
     FLEXI_TRY(transaction.seen, journal.load_seen(row.id));
     for (auto& seen : transaction.seen) seen.ids.clear();
     impl_->environment.log.warning("a source is read again from its beginning", {{"label", label}, {"new_ids", new_ids}});

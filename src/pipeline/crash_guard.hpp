@@ -51,7 +51,10 @@ class CrashGuard {
     return true;
   }
 
-  void acquit_all() { state_ = {}, has_culprit_ = false; }
+  void acquit_all() {
+    state_ = {};
+    has_culprit_ = false;
+  }
 
  private:
   CrashState& state_;

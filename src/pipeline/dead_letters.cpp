@@ -42,13 +42,24 @@ Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate
     release(transaction, row);
     if (fate == Fate::discard) {
       hold(transaction,
-           {0, row.flow, row.cursor, row.id, HeldRow::State::discarded, appender.now(), row.attempts, "discarded by an operator; it had failed: " + row.reason});
+           {.flow = row.flow,
+            .cursor = row.cursor,
+            .id = row.id,
+            .state = HeldRow::State::discarded,
+            .at = appender.now(),
+            .attempts = row.attempts,
+            .reason = "discarded by an operator; it had failed: " + row.reason});
       continue;
     }
     auto entry = core::Entry::decode(row.entry);
     entry.is_copy |= row.attempts > 0;  // without any, it was set aside before it was appended
     std::optional<std::uint64_t> digest;
-    if (payload) entry.record = {.value = *payload}, entry.defect = {}, entry.is_payload = true, digest = payload_digest(core::Json{*payload, true});
+    if (payload) {
+      entry.record = {.value = *payload};
+      entry.defect = {};
+      entry.is_payload = true;
+      digest = payload_digest(core::Json{*payload, true});
+    }
     FLEXI_TRY(appender.add_again(entry, row.cursor, digest));
   }
   appender.finish();
@@ -60,13 +71,13 @@ Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate
 Result<core::DeadLetter> Pipeline::Impl::letter_of(const HeldRow& row) const {
   FLEXI_TRY(auto id, core::MessageId::parse(row.id));
   const auto entry = core::Entry::decode(row.entry);
-  return core::DeadLetter{std::move(id),
-                          flow(row.flow).cursor(row.cursor).identity.label,
-                          payload_of(entry).text,
-                          row.reason,
-                          static_cast<unsigned>(row.attempts),
-                          entry.accepted_at,
-                          row.at};
+  return core::DeadLetter{.id = std::move(id),
+                          .action = flow(row.flow).cursor(row.cursor).identity.label,
+                          .payload = payload_of(entry).text,
+                          .reason = row.reason,
+                          .attempts = static_cast<unsigned>(row.attempts),
+                          .accepted_at = entry.accepted_at,
+                          .dead_at = row.at};
 }
 
 Result<HeldRow> Pipeline::Impl::find_dead_letter(const core::DeadLetterKey& key) const {
@@ -75,7 +86,10 @@ Result<HeldRow> Pipeline::Impl::find_dead_letter(const core::DeadLetterKey& key)
   const HeldRow* found = nullptr;
   for (const auto& row : rows) {
     const auto label = flow(row.flow).cursor(row.cursor).identity.label;
-    if (row.state == HeldRow::State::dead && is_of_action(label, key.action)) labels.insert(label), found = &row;
+    if (row.state == HeldRow::State::dead && is_of_action(label, key.action)) {
+      labels.insert(label);
+      found = &row;
+    }
   }
   if (!found) return core::not_found("no dead letter with this id");
   if (labels.size() > 1) return core::ambiguous_dead_letter(labels);
@@ -140,7 +154,10 @@ Result<core::DeadLettersSwept> Pipeline::sweep(const core::DeadLetterSweep& what
       query.after = {rows.back().at, rows.back().serial};
       std::erase_if(rows, [&what](auto& row) { return !core::is_selected({}, what.reason, {}, row.reason); });
       if (rows.empty()) continue;
-      if (swept.letters > 0 && budget.expired()) return swept.more = true, swept;
+      if (swept.letters > 0 && budget.expired()) {
+        swept.more = true;
+        return swept;
+      }
       FLEXI_TRY(end_letters(impl_->flow(cursor.flow), rows, what.fate));
       swept.letters += rows.size();
     }

@@ -187,7 +187,10 @@ void Flow::apply_changes(const core::Transaction& transaction, Tasks& with_work)
     if (found == cursors_.end()) continue;
     auto& [row, task, next] = found->second;
     row.counts += change.added;
-    if (change.progress) row.progress = *change.progress, next = Progress::decode_next(row.progress);
+    if (change.progress) {
+      row.progress = *change.progress;
+      next = Progress::decode_next(row.progress);
+    }
     if (change.end > row.end && task) with_work.push_back(task);
     row.end = std::max(row.end, change.end);
   }
@@ -198,7 +201,8 @@ bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work
   bool replaced = false;
   for (const auto& row : changed.flows) {
     if (row.id != id_ || row.version <= row_.version || generation_of(row.version) != generation) continue;
-    row_ = row, replaced = true;
+    row_ = row;
+    replaced = true;
   }
   for (const auto& row : changed.cursors) {
     if (row.flow != id_ || generation_of(row.version) != generation) continue;
@@ -206,7 +210,9 @@ bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work
     if (row.version <= known.version) continue;
     if (task && (row.end > known.end || row.paused != known.paused)) with_work.push_back(task);
     if (writer_ && (row.counts.delayed > 0 || waiters_.size() > 0)) with_work.push_back(writer_);
-    known = row, next = Progress::decode_next(row.progress), replaced = true;
+    known = row;
+    next = Progress::decode_next(row.progress);
+    replaced = true;
   }
   return replaced;
 }

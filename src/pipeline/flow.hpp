@@ -53,7 +53,10 @@ class Flow {
   /// Leaves a cursor out of least_pending_bytes(), because it lets its backlog grow on purpose.
   void set_collecting(core::RowId cursor, bool collecting);
   /// Counts records that wait for a commit towards the quota; negative numbers release them.
-  void reserve(std::int64_t messages, std::int64_t bytes) { reserved_messages_ += messages, reserved_bytes_ += bytes; }
+  void reserve(std::int64_t messages, std::int64_t bytes) {
+    reserved_messages_ += messages;
+    reserved_bytes_ += bytes;
+  }
   /// Increases with every transaction.
   std::uint64_t version() const { return version_; }
 

@@ -11,7 +11,11 @@ core::Result<void> GroupFilter::refresh(core::SharedJournal& journal) {
     for (auto slot = next_serials_.size(); slot <= last; ++slot) next_serials_.push_back(first_serial(slot == slot_ ? slot + 1 : slot));
   };
   const bool afresh = ids_.size() >= limit_;
-  if (afresh) ids_.clear(), next_serials_.clear(), limit_ = 0;
+  if (afresh) {
+    ids_.clear();
+    next_serials_.clear();
+    limit_ = 0;
+  }
   track_up_to(slot_);
   FLEXI_TRY(const auto rows, journal.load_seen_from(source_, next_serials_));
   for (const auto& row : rows) {

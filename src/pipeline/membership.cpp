@@ -45,9 +45,15 @@ Result<void> Membership::poll() {
   std::lock_guard lock(calls_);
   if (has_left_) return core::unavailable("the service is stopping");
   auto polled = environment_.shared->poll();
-  if (!polled) return set_outage(polled.error()), polled.error();
+  if (!polled) {
+    set_outage(polled.error());
+    return polled.error();
+  }
   const auto& changes = polled.value();
-  if (!changes.state.flows.empty() || !changes.state.cursors.empty()) hooks_.adopt(changes.state), is_active_ = true;
+  if (!changes.state.flows.empty() || !changes.state.cursors.empty()) {
+    hooks_.adopt(changes.state);
+    is_active_ = true;
+  }
   // Restored members look as if they had expired long ago.
   if (generation_of(changes.configuration) != generation()) connected_since_ = environment_.scheduler.now();
   if (configuration_.exchange(changes.configuration) != changes.configuration) hooks_.changed();
@@ -65,7 +71,8 @@ Result<void> Membership::heartbeat() {
 Result<void> Membership::announce(std::vector<core::RowId> configured, std::vector<core::RowId> offered) {
   std::lock_guard lock(calls_);
   if (is_announced_ && configured == self_.configured && offered == self_.offered) return core::ok();
-  self_.configured = std::move(configured), self_.offered = std::move(offered);
+  self_.configured = std::move(configured);
+  self_.offered = std::move(offered);
   is_announced_ = false;
   return send_heartbeat();
 }
@@ -78,7 +85,10 @@ Result<void> Membership::send_heartbeat() {
   self_.report = hooks_.report();
   // After an outage of the database everybody has expired, and the first to return must not forget the others.
   auto members = environment_.shared->heartbeat(self_, lease, sent_at >= connected_since_ + kGrace ? std::optional<milliseconds>(kGrace) : std::nullopt);
-  if (!members) return set_outage(members.error()), members.error();
+  if (!members) {
+    set_outage(members.error());
+    return members.error();
+  }
   {
     std::lock_guard lock(mutex_);
     members_ = std::make_shared<const core::Members>(std::move(members).value());
@@ -96,7 +106,8 @@ void Membership::leave() {
   task_->stop();
   std::lock_guard lock(calls_);
   if (std::exchange(has_left_, true) || outage() || valid_until_.exchange({}) == Timestamp{}) return;
-  self_.offered.clear(), self_.report.clear();
+  self_.offered.clear();
+  self_.report.clear();
   (void)environment_.shared->heartbeat(self_, {}, {});  // after a failure, it expires by itself
 }
 

@@ -37,9 +37,14 @@ std::string with_unicode_escapes(std::string_view word) {
     const int more = std::max(std::countl_one(lead) - 1, 0);
     unsigned code = lead & (0x3FU >> more);
     for (int i = 0; i < more && at < word.size(); ++i) code = code << 6 | (word[at++] & 0x3F);
-    if (more == 0) out += static_cast<char>(lead);
-    else if (code < 0x10000) append_unit(code);
-    else append_unit(0xD800 + ((code - 0x10000) >> 10)), append_unit(0xDC00 + (code & 0x3FF));
+    if (more == 0) {
+      out += static_cast<char>(lead);
+    } else if (code < 0x10000) {
+      append_unit(code);
+    } else {
+      append_unit(0xD800 + ((code - 0x10000) >> 10));
+      append_unit(0xDC00 + (code & 0x3FF));
+    }
   }
   return out;
 }
@@ -121,8 +126,10 @@ bool ContentFilter::matches(const core::Entry& entry) {
   if (query_.key.empty() && query_.field.empty()) return true;
   auto value = entry.record.value_bytes(), key = entry.record.key_bytes();
   Result<drivers::wire::Content> unwrapped = drivers::wire::Content{};
-  if (entry.is_payload && contains_bytes(value, "$message") && (unwrapped = drivers::wire::content_of(payload_of(entry))))
-    value = unwrapped.value().bytes, key = unwrapped.value().key;
+  if (entry.is_payload && contains_bytes(value, "$message") && (unwrapped = drivers::wire::content_of(payload_of(entry)))) {
+    value = unwrapped.value().bytes;
+    key = unwrapped.value().key;
+  }
   if (!query_.key.empty() && key != query_.key) return false;
   return query_.field.empty() || ((!needs_no_escapes(query_.field_value) || contains_bytes(value, query_.field_value)) && has_field(value));
 }
@@ -167,8 +174,12 @@ Result<MessageState> StateReader::state_of(core::RowId cursor, core::Offset offs
 Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan range, const MessageQuery& query, StateReader& states,
                                          const core::CallContext& budget, const MatchVisitor& visit) {
   if (query.state == MessageState::waiting) range.first = std::max(range.first, states.first_waiting());
-  if (query.state == MessageState::delayed || range.first >= range.end) return range.first = range.end, range;
-  range.since = query.since, range.until = query.until;
+  if (query.state == MessageState::delayed || range.first >= range.end) {
+    range.first = range.end;
+    return range;
+  }
+  range.since = query.since;
+  range.until = query.until;
   ContentFilter filter(query);
   auto rest = range;
   bool more = true;
@@ -183,7 +194,10 @@ Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan r
       FLEXI_TRY(const bool wanted, matches_states(query, states, row, offset, entry));
       if (!wanted) continue;
       FLEXI_TRY(more, visit(row, offset, entry));
-      if (!more) return pass(offset), false;
+      if (!more) {
+        pass(offset);
+        return false;
+      }
     }
     pass(range.newest_first ? first : end - 1);
     return more = !budget.expired();

@@ -137,7 +137,10 @@ void Pipeline::Impl::configure_writers(const Reconciliation& plan, const std::ve
 void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
   std::unique_lock lock(mutex);
   configured.clear();
-  waiting_sources.clear(), paused_sources.clear(), sources.clear(), destinations.clear();
+  waiting_sources.clear();
+  paused_sources.clear();
+  sources.clear();
+  destinations.clear();
   std::set<core::RowId> active;
   for (std::size_t i = 0; i < specs.size(); ++i) configured[specs[i].action] = flows.at(plan.actions[i].flow).get();
   for (std::size_t i = 0; i < specs.size(); ++i) {

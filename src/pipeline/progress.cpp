@@ -32,9 +32,11 @@ OutcomeRuns::Run OutcomeRuns::at(std::string_view encoded, std::uint64_t index) 
 
 std::vector<Outcome> OutcomeRuns::expand(std::string_view encoded) {
   std::vector<Outcome> outcomes;
-  for (core::ByteReader reader(encoded); reader.remaining() > 0; reader.varint(), reader.sized()) {
+  for (core::ByteReader reader(encoded); reader.remaining() > 0;) {
     const auto length = reader.varint();
     outcomes.insert(outcomes.end(), length, static_cast<Outcome>(reader.varint()));
+    reader.varint();  // attempts
+    reader.sized();   // reason
   }
   return outcomes;
 }

@@ -48,8 +48,14 @@ Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, const
     receipt.reason = pending->failures.reason;
     receipt.at = pending->failures.retry_at;
   }
-  if (!cursor.paused.empty()) receipt.reason = "paused: " + cursor.paused, receipt.at = {};
-  if (cursor.parked) receipt.reason = "parked: its destination is no longer configured (see `flexiconnect backlog list`)", receipt.at = {};
+  if (!cursor.paused.empty()) {
+    receipt.reason = "paused: " + cursor.paused;
+    receipt.at = {};
+  }
+  if (cursor.parked) {
+    receipt.reason = "parked: its destination is no longer configured (see `flexiconnect backlog list`)";
+    receipt.at = {};
+  }
   return receipt;
 }
 

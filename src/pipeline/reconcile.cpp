@@ -115,7 +115,10 @@ class Reconciler {
     auto *own = find_flow(spec.action), *former = former_flow(spec);
     if (former && (!own || is_unused(*own))) {
       // `renamed_from` may have been added after a first start under the new name, which left an unused flow.
-      if (own) own->action.clear(), result_.changes.flows.push_back(*own);
+      if (own) {
+        own->action.clear();
+        result_.changes.flows.push_back(*own);
+      }
       former->action = spec.action;
       return result_.changes.flows.emplace_back(*former);
     }
@@ -128,9 +131,14 @@ class Reconciler {
   /// Gives each spec without a match the newest unclaimed row that fits.
   template <class Spec, class Row>
   void claim(const std::vector<Spec>& specs, const std::vector<Row>& rows, std::vector<const Row*>& matches, auto fits) {
-    for (std::size_t i = 0; i < specs.size(); ++i)
-      for (auto row = rows.rbegin(); !matches[i] && row != rows.rend(); ++row)
-        if (!claimed_.contains(row->id) && is_on_same_host(specs[i], *row) && fits(specs[i], *row)) matches[i] = &*row, claimed_.insert(row->id);
+    for (std::size_t i = 0; i < specs.size(); ++i) {
+      for (auto row = rows.rbegin(); !matches[i] && row != rows.rend(); ++row) {
+        if (!claimed_.contains(row->id) && is_on_same_host(specs[i], *row) && fits(specs[i], *row)) {
+          matches[i] = &*row;
+          claimed_.insert(row->id);
+        }
+      }
+    }
   }
 
   template <class Spec, class Row>
@@ -238,7 +246,12 @@ class Reconciler {
     for (const auto& name : {action.action, action.renamed_from}) {
       if (chosen || taken || name.empty() || row.digest_ids_left > 0) break;
       FLEXI_TRY(const auto former, journal_.find_former_source(name, identity.plain_display));
-      if (former) row.checkpoint = former->checkpoint, row.digest_ids_left = kDigestIdsAfterUpgrade, row.first_action = name, row.reader = spec.reader(name);
+      if (former) {
+        row.checkpoint = former->checkpoint;
+        row.digest_ids_left = kDigestIdsAfterUpgrade;
+        row.first_action = name;
+        row.reader = spec.reader(name);
+      }
     }
     return Reconciliation::Source{result_.changes.sources.emplace_back(std::move(row))};
   }

@@ -99,7 +99,9 @@ Result<void> append_copies(Flow& flow, const core::Batch& records, core::RowId t
     auto entry = records[i];
     entry.is_copy = true;
     if (new_ids) {
-      entry.text_id = entry.key_scope = {}, entry.id_from_caller = false, entry.expires_at = {};
+      entry.text_id = entry.key_scope = {};
+      entry.id_from_caller = false;
+      entry.expires_at = {};
       entry.position_id = position_id(base, i, entry.record);
       appender.add(entry, 0, {to});
     } else {
@@ -127,7 +129,10 @@ Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, 
               if (!is_replayable(states, to, row, offset, entry) || !is_on_same_side_of_steps(flow, to, row, entry)) return true;
               FLEXI_TRY(const bool is_repeat, rereads.is_repeat(row, entry));
               if (is_repeat) return true;
-              if (order.count_only) return ++progress.messages, true;
+              if (order.count_only) {
+                ++progress.messages;
+                return true;
+              }
               records.add(with_context(entry, row));
               return records.size() < room && records.bytes().size() < kMaxBatchBytes;
             }));
@@ -153,8 +158,12 @@ Result<ReplayProgress> Pipeline::replay_messages(MessageQuery query, const Repla
 
   FLEXI_TRY(const auto cursor, parse_numbers(order.cursor));
   core::Journal::Scan range{.flow = flow.id(), .end = flow.row().end};
-  if (cursor.size() == 2) range.first = cursor[0], range.end = std::min(range.end, cursor[1]);
-  else if (!cursor.empty()) return core::invalid_argument("the cursor must be one that an earlier answer gave");
+  if (cursor.size() == 2) {
+    range.first = cursor[0];
+    range.end = std::min(range.end, cursor[1]);
+  } else if (!cursor.empty()) {
+    return core::invalid_argument("the cursor must be one that an earlier answer gave");
+  }
   const auto end = "." + std::to_string(range.end);
   ReplayProgress progress{.start = "0" + end};
   const auto budget = core::CallContext::with_timeout(kReplayTime);

@@ -10,8 +10,20 @@ namespace flexi::pipeline {
 namespace {
 
 void visit_fields(SourceStatus& row, auto visit) {
-  visit(row.action), visit(row.source), visit(row.label), visit(row.state), visit(row.reason), visit(row.committed), visit(row.duplicates);
-  visit(row.last_loss), visit(row.last_loss_at), visit(row.is_input_wrong), visit(row.done), visit(row.total), visit(row.lag), visit(row.position);
+  visit(row.action);
+  visit(row.source);
+  visit(row.label);
+  visit(row.state);
+  visit(row.reason);
+  visit(row.committed);
+  visit(row.duplicates);
+  visit(row.last_loss);
+  visit(row.last_loss_at);
+  visit(row.is_input_wrong);
+  visit(row.done);
+  visit(row.total);
+  visit(row.lag);
+  visit(row.position);
   visit(row.retained_bytes);
   visit(row.tables);
 }
@@ -25,7 +37,13 @@ void visit_fields(core::TableProgress& row, auto visit) {
 }
 
 void visit_fields(DestinationStatus& row, auto visit) {
-  visit(row.label), visit(row.failure), visit(row.delivered), visit(row.oldest), visit(row.last_error), visit(row.last_error_at), visit(row.held_until);
+  visit(row.label);
+  visit(row.failure);
+  visit(row.delivered);
+  visit(row.oldest);
+  visit(row.last_error);
+  visit(row.last_error_at);
+  visit(row.held_until);
 }
 
 struct FieldWriter {
@@ -86,18 +104,30 @@ void merge_source(std::vector<SourceStatus>& rows, SourceStatus other) {
   if (!has_reader(*row) || other.state == SourceStatus::State::ended) return;
   if (row->state == SourceStatus::State::ended) return void(*row = std::move(other));
   row->owner += ", " + other.owner;
-  row->committed += other.committed, row->duplicates += other.duplicates, row->done += other.done, row->total += other.total;
+  row->committed += other.committed;
+  row->duplicates += other.duplicates;
+  row->done += other.done;
+  row->total += other.total;
   if (other.lag) row->lag = std::max(row->lag.value_or(0), *other.lag);
-  if (other.last_loss_at > row->last_loss_at) row->last_loss = other.last_loss, row->last_loss_at = other.last_loss_at;
+  if (other.last_loss_at > row->last_loss_at) {
+    row->last_loss = other.last_loss;
+    row->last_loss_at = other.last_loss_at;
+  }
   if (row->state == SourceStatus::State::failing) return;
-  row->state = other.state, row->reason = other.reason, row->is_input_wrong = other.is_input_wrong;
+  row->state = other.state;
+  row->reason = other.reason;
+  row->is_input_wrong = other.is_input_wrong;
 }
 
 void merge_destination(std::vector<DestinationStatus>& rows, DestinationStatus other, const std::string& owner) {
   const auto row = std::ranges::find_if(rows, [&other](auto& each) { return !each.parked && each.label == other.label; });
   if (row == rows.end() || !row->owner.empty()) return;
-  other.action = row->action, other.destination = row->destination, other.counts = row->counts, other.paused = row->paused;
-  other.owner = owner, other.is_remote = true;
+  other.action = row->action;
+  other.destination = row->destination;
+  other.counts = row->counts;
+  other.paused = row->paused;
+  other.owner = owner;
+  other.is_remote = true;
   if (other.counts.pending == 0) other.oldest = {};
   *row = std::move(other);
 }
@@ -119,7 +149,10 @@ void merge_reports(Status& local, const core::Members& members, const core::Node
     local.nodes.push_back({node.name, node.id == self.id, node.expired, node.expired ? 0 : std::ranges::count(members.leases, node.id, &core::LeaseRow::node)});
     if (node.expired || node.id == self.id) continue;
     core::ByteReader report(node.report);
-    for (auto& row : read_report_rows<SourceStatus>(report)) row.owner = node.name, merge_source(local.sources, std::move(row));
+    for (auto& row : read_report_rows<SourceStatus>(report)) {
+      row.owner = node.name;
+      merge_source(local.sources, std::move(row));
+    }
     for (auto& row : read_report_rows<DestinationStatus>(report)) merge_destination(local.destinations, std::move(row), node.name);
     if (local.outage.empty()) local.outage = report.sized();
   }

@@ -139,7 +139,10 @@ Result<bool> Trimmer::trim(const Retention& retention) {
 }
 
 Result<bool> Trimmer::purge(const std::vector<Range>& empty, core::Timestamp now) {
-  if (now >= next_full_purge_) purged_to_ = 0, next_full_purge_ = now + kFullPurgeInterval;
+  if (now >= next_full_purge_) {
+    purged_to_ = 0;
+    next_full_purge_ = now + kFullPurgeInterval;
+  }
   const auto& limits = flow_.environment().limits;
   const auto end = flow_.row().end;
   const auto below = end - std::min<core::Offset>(end, limits.max_kept_ids);

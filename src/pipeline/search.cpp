@@ -29,7 +29,10 @@ class Search {
   /// @param position the cursor's numbers after the flow's id @return whether the flow is finished
   Result<bool> read_older(const Flow& flow, std::span<const std::uint64_t> position) {
     const auto id = static_cast<std::uint64_t>(flow.id());
-    if (page.rows.size() >= limit_ || budget_.expired()) return page.next = cursor_of({id}), false;
+    if (page.rows.size() >= limit_ || budget_.expired()) {
+      page.next = cursor_of({id});
+      return false;
+    }
     if (position.size() != 1) {
       FLEXI_TRY(read_delayed(flow, position));
       if (!page.next.empty()) return false;

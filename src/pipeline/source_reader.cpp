@@ -228,7 +228,8 @@ bool SourceReader::push(std::string_view checkpoint) {
   row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*batch_), 0);
   pushed_ += batch_->size();
   open_.source = row_;
-  open_.lease = lease_, open_.group = group_filter_;
+  open_.lease = lease_;
+  open_.group = group_filter_;
   if (filter_) open_.seen = filter_->take_changes();
   open_.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
   uncommitted_batches_ += 1;
@@ -296,7 +297,8 @@ void SourceReader::report_connected() {
 
 void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
   std::lock_guard lock(mutex_);
-  status_.done = done, status_.total = total;
+  status_.done = done;
+  status_.total = total;
 }
 
 void SourceReader::report_retained(std::uint64_t bytes) {

@@ -59,7 +59,10 @@ Result<std::vector<std::string>> Supervisor::configure(std::vector<FlowSpec> spe
   if (!has_joined_) first_specs_ = specs;
   auto notes = pipeline_.configure(std::move(specs), {});
   membership_.start();
-  if (notes) has_joined_ = true, first_specs_.clear();
+  if (notes) {
+    has_joined_ = true;
+    first_specs_.clear();
+  }
   update();
   if (notes || has_joined_) return notes;
   return std::vector<std::string>{"the flows start once the journal is available: " + notes.error().message};
@@ -113,7 +116,8 @@ Result<void> Supervisor::supervise() {
   }
   if (!has_joined_) {
     FLEXI_TRY(pipeline_.configure(first_specs_, {}));
-    has_joined_ = true, first_specs_.clear();
+    has_joined_ = true;
+    first_specs_.clear();
   }
   if (loaded_configuration_ != membership_.configuration()) {
     FLEXI_TRY(load());
@@ -228,7 +232,8 @@ Result<void> Supervisor::announce() {
     const bool may_send = row != stored_.cursors.end() && !row->parked && (!pipeline_.stopped || holdings_.contains(destination.id));
     add(destination.id, may_send ? &row->identity : nullptr, destination.spec.identity);
   }
-  std::ranges::sort(configured), std::ranges::sort(offered_);
+  std::ranges::sort(configured);
+  std::ranges::sort(offered_);
   return membership_.announce(std::move(configured), offered_);
 }
 
@@ -244,7 +249,10 @@ Result<void> Supervisor::park_abandoned() {
   FLEXI_TRY(membership_.heartbeat());
   core::Transaction transaction{.cursors = find_abandoned()};
   if (transaction.cursors.empty()) return core::ok();
-  for (auto& row : transaction.cursors) row.parked = true, transaction.revoked.push_back(row.id);
+  for (auto& row : transaction.cursors) {
+    row.parked = true;
+    transaction.revoked.push_back(row.id);
+  }
   FLEXI_TRY(pipeline_.commit(transaction));
   for (const auto& row : transaction.cursors)
     environment_.log.warning("the flows have changed", {{"note", row.identity.label + " is no longer a destination in any process, so its backlog of " +
@@ -283,8 +291,12 @@ Status Supervisor::status() const {
   for (const auto& source : pipeline_.sources)
     if (const auto& identity = source.spec.identity; std::ranges::count(status.sources, identity.label, &SourceStatus::label) == 0)
       status.sources.push_back({source.action, identity.display, identity.label});
-  for (auto& row : status.sources)
-    if (error && row.state == SourceStatus::State::reading) row.state = SourceStatus::State::failing, row.reason = error->message;
+  for (auto& row : status.sources) {
+    if (error && row.state == SourceStatus::State::reading) {
+      row.state = SourceStatus::State::failing;
+      row.reason = error->message;
+    }
+  }
   lock.unlock();
   for (const auto& cursor : pipeline_.all_cursors()) {
     const auto row = std::ranges::find_if(status.destinations, [&cursor](auto& each) { return !each.parked && each.label == cursor.identity.label; });

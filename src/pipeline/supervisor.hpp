@@ -40,7 +40,10 @@ class Supervisor {
   /// Reads the stored endpoints, and starts and stops tasks accordingly. After a failure, the task continues.
   void update();
   /// After all tasks have stopped.
-  void leave() { first_specs_.clear(), membership_.leave(); }
+  void leave() {
+    first_specs_.clear();
+    membership_.leave();
+  }
 
  private:
   struct Holding {

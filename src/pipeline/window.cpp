@@ -73,8 +73,14 @@ void Window::stage(core::Transaction& transaction) {
     switch (item.outcome) {
       case Outcome::delivered: ++counts.delivered; break;
       case Outcome::filtered: ++counts.filtered; break;
-      case Outcome::expired: ++counts.expired, run.reason = "its caller's deadline passed first"; break;
-      case Outcome::discarded: ++counts.discarded, run.reason = item.failures->reason; break;
+      case Outcome::expired:
+        ++counts.expired;
+        run.reason = "its caller's deadline passed first";
+        break;
+      case Outcome::discarded:
+        ++counts.discarded;
+        run.reason = item.failures->reason;
+        break;
       case Outcome::moved: --counts.accepted; break;
       case Outcome::dead: {
         const auto entry = item.entry();
@@ -92,7 +98,10 @@ void Window::stage(core::Transaction& transaction) {
     }
     counts.pending -= 1;
     counts.pending_bytes -= static_cast<std::int64_t>(item.bytes);
-    if (item.offset != delivery.end) close_delivery(), delivery.first = item.offset;
+    if (item.offset != delivery.end) {
+      close_delivery();
+      delivery.first = item.offset;
+    }
     delivery.end = item.offset + 1;
     runs.add(run);
   }

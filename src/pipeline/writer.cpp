@@ -36,7 +36,10 @@ std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches
 
 template <class T>
 void prepend(std::deque<T>& queue, std::deque<T>& older) {
-  while (!older.empty()) queue.push_front(std::move(older.back())), older.pop_back();
+  while (!older.empty()) {
+    queue.push_front(std::move(older.back()));
+    older.pop_back();
+  }
 }
 
 }  // namespace
@@ -82,7 +85,8 @@ Result<void> Writer::publish(CallerMessage message) {
       return try_later("the queue is full");
     }
     flow_.reserve(1, bytes);
-    caller_count_ += 1, caller_bytes_ += bytes;
+    caller_count_ += 1;
+    caller_bytes_ += bytes;
     callers_.push_back(std::move(message));
   }
   task_->wake();
@@ -235,12 +239,16 @@ RequestTarget::Done Writer::take_first(std::deque<CallerMessage>& callers) {
   callers.pop_front();
   flow_.reserve(-1, -std::ssize(message.entry));
   std::lock_guard lock(mutex_);
-  caller_count_ -= 1, caller_bytes_ -= std::ssize(message.entry);
+  caller_count_ -= 1;
+  caller_bytes_ -= std::ssize(message.entry);
   return std::move(message.done);
 }
 
 Result<void> Writer::release_delayed(Timestamp now) {
-  if (std::ranges::all_of(flow_.cursors(), [](auto& cursor) { return cursor.counts.delayed == 0; })) return next_delayed_ = Timestamp::max(), core::ok();
+  if (std::ranges::all_of(flow_.cursors(), [](auto& cursor) { return cursor.counts.delayed == 0; })) {
+    next_delayed_ = Timestamp::max();
+    return core::ok();
+  }
   FLEXI_TRY(const auto lock, flow_.lock_journal());
   core::Transaction transaction;
   Appender appender(flow_, transaction);
@@ -285,8 +293,12 @@ Result<void> Writer::maintain(Timestamp now) {
       const auto idle_interval = std::max(std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval), idle_interval_.load());
       if (version != trimmed_version_ || now - trimmed_at_ >= idle_interval) {
         FLEXI_TRY(const bool more, trimmer_.trim(*retention_));
-        if (more) next_maintenance_ = now;
-        else trimmed_version_ = version, trimmed_at_ = now;
+        if (more) {
+          next_maintenance_ = now;
+        } else {
+          trimmed_version_ = version;
+          trimmed_at_ = now;
+        }
       }
     }
   }

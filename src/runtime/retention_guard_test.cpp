@@ -21,7 +21,10 @@ struct RetentionGuardTest : testing::Test {
     return testing::internal::GetCapturedStderr();
   }
   auto removing(std::uint64_t going, std::uint64_t there) {
-    return [=, this]() -> core::Result<Removal> { return ++asked_, Removal{.going = going, .there = there, .owners = {"order", "stock"}}; };
+    return [=, this]() -> core::Result<Removal> {
+      ++asked_;
+      return Removal{.going = going, .there = there, .owners = {"order", "stock"}};
+    };
   }
 
   bool read_ = false;

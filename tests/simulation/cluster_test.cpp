@@ -26,7 +26,10 @@ class ClusterWorld {
     for (std::uint64_t i = 0; i < 3; ++i) start(nodes_.emplace_back(database_, 3 * seed + i));
   }
   ~ClusterWorld() {
-    for (auto& node : nodes_) node.link.is_cut = true, node.pipeline.reset();
+    for (auto& node : nodes_) {
+      node.link.is_cut = true;
+      node.pipeline.reset();
+    }
   }
 
   /// @return the first violation; empty if there is none
@@ -66,11 +69,17 @@ class ClusterWorld {
     void set_fence(std::string_view, std::uint64_t given) override { token = given; }
     std::size_t max_batch_records() const override { return 3; }
     Result<void> deliver(const core::Delivery& delivery) override {
-      if (!next) next = world.next_offset_, world.fence_ = std::max(world.fence_, token);
+      if (!next) {
+        next = world.next_offset_;
+        world.fence_ = std::max(world.fence_, token);
+      }
       world.stall(node);
       if (token < world.fence_ && !world.defects_.destination_ignores_fences) return core::unavailable("fenced");
       for (auto& record : delivery.records) {
-        if (record.offset >= *next) world.table_.push_back(std::stoi(std::string(record.record.value_bytes()))), next = world.next_offset_ = record.offset + 1;
+        if (record.offset >= *next) {
+          world.table_.push_back(std::stoi(std::string(record.record.value_bytes())));
+          next = world.next_offset_ = record.offset + 1;
+        }
         record.stored = true;
       }
       return core::ok();
@@ -109,7 +118,14 @@ class ClusterWorld {
         return std::vector(copies_of(message), std::to_string(message));
       }));
     node.pipeline =
-        pipeline::Pipeline::open({node.link, node.scheduler, runtime::LogSink::none(), metrics, {}, &node.link, {"node", "host", 3s, node.place}}).value();
+        pipeline::Pipeline::open({.journal = node.link,
+                                  .scheduler = node.scheduler,
+                                  .log = runtime::LogSink::none(),
+                                  .metrics = metrics,
+                                  .limits = {},
+                                  .shared = &node.link,
+                                  .cluster = {"node", "host", 3s, node.place}})
+            .value();
     check(node.pipeline->configure({flow}).has_value(), "the flow cannot be configured");
     node.pipeline->start_sources();
   }
@@ -240,7 +256,10 @@ TEST(Assignment, EndpointsSpreadEvenlyAndStayWhereTheyAre) {
   for (const auto endpoint : all) members.leases.push_back({endpoint, 0, "a"});
   const auto loads = [&members] {
     std::map<std::string, int> counts;
-    for (const auto& [endpoint, node] : pipeline::assign(members, 2s)) members.leases[endpoint - 1].node = node, ++counts[node];
+    for (const auto& [endpoint, node] : pipeline::assign(members, 2s)) {
+      members.leases[endpoint - 1].node = node;
+      ++counts[node];
+    }
     return std::tuple(counts["a"], counts["b"], counts["c"]);
   };
   EXPECT_EQ(loads(), std::tuple(4, 3, 0));

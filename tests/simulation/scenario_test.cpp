@@ -26,7 +26,11 @@ class Scenario : public testing::Test {
   Result<void> store(const core::Delivery& delivery) {
     for (auto& record : delivery.records) crashed |= record.record.value == "poison";
     if (crashed || down) return core::unavailable("down");
-    for (auto& record : delivery.records) stored.emplace_back(record.record.value_bytes()), ids.emplace_back(record.id), record.stored = true;
+    for (auto& record : delivery.records) {
+      stored.emplace_back(record.record.value_bytes());
+      ids.emplace_back(record.id);
+      record.stored = true;
+    }
     return core::ok();
   }
 

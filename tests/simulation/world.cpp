@@ -114,7 +114,10 @@ void World::settle() {
   scheduler_.advance(1min);
   for (int steps = 0; violation_.empty(); ++steps) {
     check(steps < 2000, "the pipeline never comes to rest");
-    if (crashed_) restart(), scheduler_.advance(1min);
+    if (crashed_) {
+      restart();
+      scheduler_.advance(1min);
+    }
     for (auto& input : inputs_) call(input);
     if (scheduler_.run_one()) continue;
     if (calls_.empty()) break;

@@ -108,7 +108,8 @@ void leave_log(const std::string& database) {
 
 TEST_F(Backup, AStrayLogIsSetAsideAndNotReplayed) {
   runtime::Metrics metrics;
-  fs::create_directory(folder_ + "/data"), fs::create_directory(folder_ + "/new");
+  fs::create_directory(folder_ + "/data");
+  fs::create_directory(folder_ + "/new");
   make_database(folder_ + "/data/flexiconnect.db", metrics);
   ASSERT_TRUE(backup(folder_ + "/data", folder_ + "/saved.db"));
   const auto database = folder_ + "/new/flexiconnect.db";
@@ -155,7 +156,8 @@ TEST_F(Backup, NeedsNoHardLinks) {
       return backup(folder_ + "/data", folder_ + "/saved.db") && restore(folder_ + "/new", folder_ + "/saved.db");
     }));
     EXPECT_EQ(kept(folder_ + "/new/flexiconnect.db"), "kept");
-    fs::remove(folder_ + "/saved.db"), fs::remove_all(folder_ + "/new");
+    fs::remove(folder_ + "/saved.db");
+    fs::remove_all(folder_ + "/new");
   }
 }
 

@@ -27,14 +27,19 @@ int with_embedded_journal(const Settings& settings, const std::function<Result<s
     }
     return work(*database);
   }();
-  if (done) return std::cout << done.value() << "\n", exit_ok;
+  if (done) {
+    std::cout << done.value() << "\n";
+    return exit_ok;
+  }
   std::cerr << "flexiconnect: " << done.error().message << (done.error().detail.empty() ? "" : " (" + done.error().detail + ")") << "\n";
   return exit_refused;
 }
 
 int move_journal(const Settings& settings) {
-  if (!settings.has_shared_journal())
-    return std::cerr << "flexiconnect: set journal.url (FLEXI_JOURNAL_URL) to the database that receives the journal\n", exit_usage;
+  if (!settings.has_shared_journal()) {
+    std::cerr << "flexiconnect: set journal.url (FLEXI_JOURNAL_URL) to the database that receives the journal\n";
+    return exit_usage;
+  }
   return with_embedded_journal(settings, [&settings](Database& database) -> Result<std::string> {
     FLEXI_TRY(const auto moved, stores::journal::move_to_shared(database, settings.journal));
     core::CursorCounts sum;
@@ -45,8 +50,10 @@ int move_journal(const Settings& settings) {
 }
 
 int clear_journal(const Settings& settings, bool confirmed) {
-  if (!confirmed && !ask_yes_or_no("Delete the positions, undelivered messages and dead letters of all flows in " + settings.data_dir + "?", false))
-    return std::cerr << "flexiconnect: nothing was deleted; --yes confirms\n", exit_refused;
+  if (!confirmed && !ask_yes_or_no("Delete the positions, undelivered messages and dead letters of all flows in " + settings.data_dir + "?", false)) {
+    std::cerr << "flexiconnect: nothing was deleted; --yes confirms\n";
+    return exit_refused;
+  }
   return with_embedded_journal(settings, [](Database& database) -> Result<std::string> {
     FLEXI_TRY(stores::journal::clear_embedded(database));
     return std::string("cleared");

@@ -91,8 +91,12 @@ int tail_flows(const Target& target, const MessageArguments&, const json::object
     const auto url = after.empty() ? search_url(parameters, 1, "", "") + "&since=now" : search_url(parameters, kMessagePage, "after", after);
     const int code = with_answer(target, {.url = url}, [&](const Envelope& answer) {
       const auto& data = answer.body.at("data").as_object();
-      if (after.empty()) std::cerr << "waiting for messages\n";
-      else print_found(list(data, "messages"), target.json), count = list(data, "messages").size();
+      if (after.empty()) {
+        std::cerr << "waiting for messages\n";
+      } else {
+        print_found(list(data, "messages"), target.json);
+        count = list(data, "messages").size();
+      }
       after = text(data, "tail");
       return exit_ok;
     });
@@ -154,7 +158,8 @@ int run_replay(const Target& target, json::object& parameters, std::uint64_t& me
 }
 
 int replay_flow(const Target& target, const MessageArguments& arguments, json::object parameters) {
-  parameters["to"] = arguments.to, parameters["new_ids"] = arguments.new_ids;
+  parameters["to"] = arguments.to;
+  parameters["new_ids"] = arguments.new_ids;
   std::uint64_t matching = 0, replayed = 0;
   if (const int code = run_replay(target, parameters, matching); code != exit_ok) return code;
   std::cerr << matching << (matching == 1 ? " message matches" : " messages match") << ". "

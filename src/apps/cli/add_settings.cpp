@@ -43,8 +43,12 @@ int try_all(const Settings& settings) {
   }
   if (settings.has_shared_journal()) {
     const auto probed = stores::journal::probe_shared(settings.journal);
-    if (probed) std::cout << "journal.url: " << probed.value() << "\n";
-    else std::cerr << "journal.url: " << drivers::explain_certificate_error("the database", probed.error()).message << "\n", code = exit_unreachable;
+    if (probed) {
+      std::cout << "journal.url: " << probed.value() << "\n";
+    } else {
+      std::cerr << "journal.url: " << drivers::explain_certificate_error("the database", probed.error()).message << "\n";
+      code = exit_unreachable;
+    }
   }
   std::cout.flush();
   std::_Exit(code);  // who did not answer is still waited for, on a thread
@@ -72,7 +76,10 @@ void add_print_config(Commands& commands) {
   auto& command = commands.add(
       commands.app, "print-config", "Print the effective settings as a commented configuration file",
       [&] {
-        if (page) return std::cout << settings_page(), int{exit_ok};
+        if (page) {
+          std::cout << settings_page();
+          return int{exit_ok};
+        }
         return commands.with_settings([&common](Settings settings) {
           const auto describe = [&settings](runtime::OptionVisitor& v) { settings.describe(v); };
           std::cout << runtime::print_config(describe, common ? std::optional(runtime::kEveryday) : std::nullopt);

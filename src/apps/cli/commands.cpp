@@ -16,7 +16,12 @@ namespace flexi::apps::cli {
 namespace {
 
 /// A server's address may come from the browser.
-const CLI::Validator kAddress([](std::string& url) { return url = base_url(runtime::unquoted(url)), std::string(); }, "");
+const CLI::Validator kAddress(
+    [](std::string& url) {
+      url = base_url(runtime::unquoted(url));
+      return std::string();
+    },
+    "");
 
 /// @param here the server has these settings, too: it must have their certificate, for whatever name that is
 HttpTls tls_of(const runtime::net::TlsOptions& options, bool here) {
@@ -70,7 +75,11 @@ LoadedSettings SettingFlags::load() const { return load_settings(role, config_fi
 CLI::App& Commands::add(CLI::App& parent, const std::string& name, const std::string& what, std::function<int()> action, const char* group) {
   auto* sub = parent.add_subcommand(name, what)->group(group);
   sub->footer("");  // else each would repeat the program's examples
-  if (action) sub->final_callback([this, action = std::move(action)] { serve = false, code = action(); });
+  if (action)
+    sub->final_callback([this, action = std::move(action)] {
+      serve = false;
+      code = action();
+    });
   return *sub;
 }
 

@@ -145,7 +145,10 @@ void CopyReport::progress(const Copied& copied) {
   auto line = tables_progress(copied) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " + std::to_string(copied.read) + " read, " +
               std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
   if (!is_terminal()) {
-    if (now - logged_at_ >= std::chrono::seconds(30)) logged_at_ = now, std::cerr << line + "\n";
+    if (now - logged_at_ >= std::chrono::seconds(30)) {
+      logged_at_ = now;
+      std::cerr << line + "\n";
+    }
   } else if (::isatty(STDOUT_FILENO) == 0 || std::ranges::count(request_.to, "-") == 0) {
     winsize window{};
     if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 1) line = line.substr(0, window.ws_col - 1U);  // a wrapped line cannot be erased

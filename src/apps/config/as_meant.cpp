@@ -26,7 +26,10 @@ void complete(std::string& listen, const std::string& usual) {
 void read_as_meant(Settings& settings, const Settings& defaults) {
   if (settings.smtp.encryption == "starttls") settings.smtp.encryption = "tls";
   for (auto& [name, action] : settings.actions) resolve_source_paths(action.from);
-  for (auto& [name, action] : settings.actions) join_hosts(action.from), join_hosts(action.to);
+  for (auto& [name, action] : settings.actions) {
+    join_hosts(action.from);
+    join_hosts(action.to);
+  }
   join_hosts(settings.alerts.to);
   settings.each_transport([&defaults]<class Transport>(Transport& transport) {
     const auto& usual = static_cast<const Transport&>(defaults).listen();

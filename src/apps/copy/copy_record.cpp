@@ -78,7 +78,10 @@ CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
   const auto source = drivers::Endpoint::parse(addresses.from()).value();
   if (const auto reads_changes = connector_of(source)->reads_changes; reads_changes && reads_changes(source))
     record.instance = std::to_string(std::random_device()());
-  if (const auto& path = addresses.source_path) record.source_path = files::real_path(*path), record.source_file = files::identity_of(*path);
+  if (const auto& path = addresses.source_path) {
+    record.source_path = files::real_path(*path);
+    record.source_file = files::identity_of(*path);
+  }
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
     record.destinations += (record.destinations.empty() ? "" : " ") + shown_address(entry.url);

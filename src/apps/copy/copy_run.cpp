@@ -190,7 +190,10 @@ class CopyRun {
         end_ = Copied::End::broken_pipe;
         break;
       }
-      if (now - reported >= 250ms) reported = now, observer_.progress(progress_of(status));
+      if (now - reported >= 250ms) {
+        reported = now;
+        observer_.progress(progress_of(status));
+      }
       timer.expires_after(std::clamp<Steady::duration>((now - began) / 100, 2ms, 100ms));
       co_await timer.async_wait(boost::asio::use_awaitable);
     }
@@ -271,8 +274,14 @@ class CopyRun {
                              : !source.reason.empty() ? source.reason
                                                       : destination_failure(status),
                   .tables = source.tables};
-    for (const auto& destination : status.destinations) copied.waiting += destination.counts.pending, copied.failed += destination.counts.dead;
-    for (const auto& destination : destinations_) copied.escaped_cells += destination->escaped_cells(), copied.skipped += destination->skipped_records();
+    for (const auto& destination : status.destinations) {
+      copied.waiting += destination.counts.pending;
+      copied.failed += destination.counts.dead;
+    }
+    for (const auto& destination : destinations_) {
+      copied.escaped_cells += destination->escaped_cells();
+      copied.skipped += destination->skipped_records();
+    }
     if (request_.limit > 0) copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
     if (source.total > 0 && !addresses_.follows)
       copied.fraction_read = std::max(copied.fraction_read, static_cast<double>(source.done) / static_cast<double>(source.total));

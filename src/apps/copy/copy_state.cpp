@@ -53,7 +53,10 @@ bool is_usable(const std::string& folder, const CopyRecord& record) {
 Result<std::string> choose_folder(const std::string& data_dir, const CopyAddresses& addresses, CopyRecord& record) {
   const auto outputs = addresses.source_path ? addresses.journalled_outputs() : std::vector<std::string>();
   const auto beside = outputs.empty() ? std::nullopt : record.find_beside(outputs.front());
-  if (beside) record.checkpoint = beside->checkpoint, record.restart = beside->restart;
+  if (beside) {
+    record.checkpoint = beside->checkpoint;
+    record.restart = beside->restart;
+  }
   if (beside && is_usable(beside->folder, record)) return beside->folder;
   if (auto own = find_copy_folder(data_dir, addresses.identifying_action(), record)) return *own;
   return claim_copy_folder(data_dir, addresses.identifying_action());

@@ -34,9 +34,12 @@ std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std:
     auto record = CopyRecord::load(folder->path()).value_or(CopyRecord());
     if (is_wanted && !is_wanted(record)) continue;
     auto& copy = copies.emplace_back(SavedCopy{.id = folder->path().filename(), .folder = folder->path(), .record = std::move(record)});
-    for (const auto* name : {"/copy.json", "/flexiconnect.db", "/flexiconnect.db-wal"})
-      if (const auto status = connectors::file::status_of(copy.folder + name); status && status->size > 0)
-        copy.bytes += static_cast<std::uintmax_t>(status->size), copy.last_run = std::max(copy.last_run, status->modified);
+    for (const auto* name : {"/copy.json", "/flexiconnect.db", "/flexiconnect.db-wal"}) {
+      if (const auto status = connectors::file::status_of(copy.folder + name); status && status->size > 0) {
+        copy.bytes += static_cast<std::uintmax_t>(status->size);
+        copy.last_run = std::max(copy.last_run, status->modified);
+      }
+    }
     (void)count_messages(copy);
   }
   std::ranges::sort(copies, {}, &SavedCopy::last_run);

@@ -133,7 +133,8 @@ std::vector<EndpointIdentity> identities_of(std::string_view action, const std::
     if (!entry.name.empty()) identity.display = entry.name;
     // Entries that differ only in what an address leaves out, such as the login or the consumer group, are told apart by their order.
     if (const int number = entry.name.empty() ? ++unnamed_at[identity.address] : 1; number > 1) identity.address += "#" + std::to_string(number);
-    ++uses[identity.display], ++plain_uses[identity.plain_display];
+    ++uses[identity.display];
+    ++plain_uses[identity.plain_display];
   }
   for (auto& identity : identities) {
     const auto suffix = "~" + digest_prefix(identity.address, kSuffixDigits);

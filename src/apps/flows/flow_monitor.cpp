@@ -98,7 +98,9 @@ void FlowMonitor::sample() {
     if (minutes.empty() || minutes.back().at != start) minutes.push_back({start});
     if (minutes.size() > kHistoryMinutes) minutes.pop_front();
     auto& minute = minutes.back();
-    minute.accepted += second.accepted, minute.delivered += second.delivered, minute.dead_lettered += second.dead_lettered;
+    minute.accepted += second.accepted;
+    minute.delivered += second.delivered;
+    minute.dead_lettered += second.dead_lettered;
     minute.backlog = std::max(minute.backlog, second.backlog);
   }
 }
@@ -143,7 +145,10 @@ std::string FlowMonitor::history_json(const std::string& action) const {
   for (std::lock_guard lock(mutex_); const auto& [name, minutes] : history_)
     for (const auto& minute : action.empty() || name == action ? minutes : std::deque<Minute>()) {
       auto& sum = sums[minute.at];
-      sum.accepted += minute.accepted, sum.delivered += minute.delivered, sum.dead_lettered += minute.dead_lettered, sum.backlog += minute.backlog;
+      sum.accepted += minute.accepted;
+      sum.delivered += minute.delivered;
+      sum.dead_lettered += minute.dead_lettered;
+      sum.backlog += minute.backlog;
     }
   runtime::JsonWriter json;
   json.begin_array();

@@ -50,8 +50,14 @@ pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& o
   }
   if (destination.steps) backoff.longest = std::min(backoff.longest, std::max(backoff.first, kLongestStepRetry));
   if (own.attempts > 0) policy.max_attempts = own.attempts;
-  if (own.first.count() > 0) backoff.first = own.first, backoff.longest = std::max(queue.max_retry_delay, own.first);
-  if (own.longest.count() > 0) backoff.longest = own.longest, backoff.first = std::min(backoff.first, own.longest);
+  if (own.first.count() > 0) {
+    backoff.first = own.first;
+    backoff.longest = std::max(queue.max_retry_delay, own.first);
+  }
+  if (own.longest.count() > 0) {
+    backoff.longest = own.longest;
+    backoff.first = std::min(backoff.first, own.longest);
+  }
   if (destination.identity.kind == "http" && destination.requests && own.attempts == 0 && queue.max_attempts == QueueOptions().max_attempts)
     policy.max_attempts = attempts_lasting(kWebhookRetryPeriod, backoff);
   return policy;
@@ -83,12 +89,12 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
     FLEXI_TRY(auto opened, open_source(entry, public_only, name));
     return std::move(opened.source);
   };
-  pipeline::SourceSpec spec{std::move(identity),
-                            canonical_address(entry.renamed_from),
-                            entry.url,
-                            std::move(checked.id_field),
-                            [reader](const std::string& action) { return reader + "-" + action; },
-                            open};
+  pipeline::SourceSpec spec{.identity = std::move(identity),
+                            .renamed_from = canonical_address(entry.renamed_from),
+                            .settings = entry.url,
+                            .id_field = std::move(checked.id_field),
+                            .reader = [reader](const std::string& action) { return reader + "-" + action; },
+                            .open = open};
   describe_position(spec, endpoint);
   FLEXI_TRY(spec.settings, runtime::expand_address(entry.url));  // a changed secret restarts it too
   if (spec.identity.kind == "http") {
@@ -179,7 +185,12 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
     FLEXI_TRY(place(spec.identity, entry.url));
   }
   spec.retry = retry_policy(options.retry, defaults_, spec);
-  spec.sending = {options.timeout, options.concurrency, options.rate, options.ordered, static_cast<std::size_t>(options.batch), ports_.pauses_when_gone};
+  spec.sending = {.timeout = options.timeout,
+                  .concurrency = options.concurrency,
+                  .rate = options.rate,
+                  .ordered = options.ordered,
+                  .batch = static_cast<std::size_t>(options.batch),
+                  .pauses_when_gone = ports_.pauses_when_gone};
   FLEXI_TRY(const auto body, services::broker::BatchBody::of(entry));
   spec.sending.array_prefix = body.prefix;
   spec.sending.array_suffix = body.suffix;

@@ -67,15 +67,22 @@ void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatu
 std::string sources_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();
-  for (auto& source : status.sources) write_source_fields(json.begin_object(), source), json.end_object();
+  for (auto& source : status.sources) {
+    write_source_fields(json.begin_object(), source);
+    json.end_object();
+  }
   return json.end_array().take();
 }
 
 std::string destinations_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();
-  for (auto& row : status.destinations)
-    if (is_shown(row)) write_destination_fields(json.begin_object(), row), json.end_object();
+  for (auto& row : status.destinations) {
+    if (is_shown(row)) {
+      write_destination_fields(json.begin_object(), row);
+      json.end_object();
+    }
+  }
   return json.end_array().take();
 }
 

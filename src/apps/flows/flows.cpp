@@ -35,7 +35,13 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
   if (!ports.warn) ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_,
-            pipeline::Pipeline::open({journal, *flows->scheduler_, process.log, process.metrics, flow_limits(settings.queue), shared, cluster}));
+            pipeline::Pipeline::open({.journal = journal,
+                                      .scheduler = *flows->scheduler_,
+                                      .log = process.log,
+                                      .metrics = process.metrics,
+                                      .limits = flow_limits(settings.queue),
+                                      .shared = shared,
+                                      .cluster = cluster}));
   if (shared) flows->way_ = "amqp;queue=postgresql";
   return flows;
 }
@@ -67,11 +73,21 @@ core::awaitable<Result<core::Reply>> Flows::handle(core::Request request, core::
 }
 
 core::awaitable<void> Flows::stop_sources() {
-  (void)co_await pool_.run([this]() -> Result<void> { return pipeline_->stop_sources(), core::ok(); }, {});
+  (void)co_await pool_.run(
+      [this]() -> Result<void> {
+        pipeline_->stop_sources();
+        return core::ok();
+      },
+      {});
 }
 
 core::awaitable<void> Flows::stop(core::StopOptions options) {
-  (void)co_await pool_.run([this, options]() -> Result<void> { return pipeline_->stop(options.grace), core::ok(); }, {});
+  (void)co_await pool_.run(
+      [this, options]() -> Result<void> {
+        pipeline_->stop(options.grace);
+        return core::ok();
+      },
+      {});
   co_await targets_.stop();
 }
 

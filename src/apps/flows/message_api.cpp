@@ -110,7 +110,8 @@ void write_timeline(JsonWriter& json, const pipeline::MessageDetails::Destinatio
     json.end_array();
   }
   json.key("timeline").begin_array();
-  begin_event("accepted", receipt.accepted_at), json.end_object();
+  begin_event("accepted", receipt.accepted_at);
+  json.end_object();
   for (const auto& attempt : destination.attempts) {
     begin_event("failed", attempt.at);
     json.field("attempt", attempt.number).field("error", attempt.reason);
@@ -119,14 +120,20 @@ void write_timeline(JsonWriter& json, const pipeline::MessageDetails::Destinatio
     json.end_object();
   }
   const bool is_unfinished = state == MessageState::waiting || state == MessageState::delayed;
-  if (receipt.at != core::Timestamp{}) begin_event(is_unfinished ? "due" : name_of_state(state), receipt.at), json.end_object();
+  if (receipt.at != core::Timestamp{}) {
+    begin_event(is_unfinished ? "due" : name_of_state(state), receipt.at);
+    json.end_object();
+  }
   json.end_array().end_object();
 }
 
 void write_details(JsonWriter& json, const pipeline::Message& message) {
   write_message_fields(json, message);
   json.field("type", drivers::wire::type_of(message.content)).key("headers").begin_array();
-  for (const auto& [name, value] : message.content.headers) write_bytes(json.begin_object().field("name", name), "value", value), json.end_object();
+  for (const auto& [name, value] : message.content.headers) {
+    write_bytes(json.begin_object().field("name", name), "value", value);
+    json.end_object();
+  }
   json.end_array();
   if (!message.file.empty()) json.field("file", message.file);
   if (message.line != 0) json.field("line", message.line);

@@ -11,7 +11,8 @@ OwnServices::OwnServices(boost::asio::any_io_executor executor, runtime::LogSink
 void OwnServices::open(core::Handler* logger, core::Handler* mail, services::logger::LoggerService* local) {
   std::lock_guard lock(batch_mutex_);
   batch_logger_ = local && local->stores_batches() ? local : nullptr;
-  logger_ = logger, mail_ = mail;
+  logger_ = logger;
+  mail_ = mail;
 }
 
 std::vector<core::Result<core::Appended>> OwnServices::store_logs(std::span<services::logger::LogCall> calls) {

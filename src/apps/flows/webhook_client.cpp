@@ -127,7 +127,10 @@ std::string connection_key(const runtime::NamedAddress& entry, const Destination
   for (const auto& text :
        {entry.url, options.secret_file, options.method, oauth.token_url, oauth.client_id, oauth.client_secret, oauth.scope, oauth.audience, oauth.login})
     add(text);
-  for (const auto& [name, value] : options.headers) add(name), add(value);
+  for (const auto& [name, value] : options.headers) {
+    add(name);
+    add(value);
+  }
   return key;
 }
 

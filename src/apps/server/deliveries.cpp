@@ -53,7 +53,10 @@ class Deliveries::Watched final : public core::Client {
     auto result = co_await client_->handle(std::move(request), std::move(context));
     const int status = result ? 0 : result.error().status;
     // RabbitMQ's retry queues count attempts, so what is an outage of the whole webhook must be no attempt.
-    if (status == 401 || status == 403 || status == 410 || status == 502) result.error().kind = core::ErrorKind::unavailable, result.error().declined = true;
+    if (status == 401 || status == 403 || status == 410 || status == 502) {
+      result.error().kind = core::ErrorKind::unavailable;
+      result.error().declined = true;
+    }
     const bool is_failing =
         !result && (core::is_transient(result.error().kind) || result.error().kind == core::ErrorKind::internal || status == 404 || status == 405);
     std::lock_guard lock(mutex_);

@@ -39,7 +39,10 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
     const auto authority = runtime::net::parse_authority(host, 0);
     if (!authority) return endpoint.wrong(authority.error().message);
     drivers::amqp::Endpoint server{.host = authority.value().host, .port = authority.value().port, .tls = secure, .user = "guest", .password = "guest"};
-    if (!endpoint.user.empty()) server.user = endpoint.user, server.password = endpoint.password;
+    if (!endpoint.user.empty()) {
+      server.user = endpoint.user;
+      server.password = endpoint.password;
+    }
     if (!endpoint.path.empty()) server.vhost = endpoint.path;
     address.servers.push_back(std::move(server));
   }

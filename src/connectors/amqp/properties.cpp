@@ -59,7 +59,10 @@ bool set_property(amqp_basic_properties_t& properties, const core::Header& heade
   if (!header.value || header.value->empty() || header.value->size() > kMaxShortString) return false;
   if (header.name == kPriorityHeader) {
     const auto priority = parse_number<std::uint8_t>(*header.value);
-    if (priority) properties.priority = *priority, properties._flags |= AMQP_BASIC_PRIORITY_FLAG;
+    if (priority) {
+      properties.priority = *priority;
+      properties._flags |= AMQP_BASIC_PRIORITY_FLAG;
+    }
     return priority.has_value();
   }
   for (const auto& property : kAllProperties) {
@@ -118,8 +121,12 @@ core::Result<amqp_basic_properties_t> PropertyEncoder::properties_of(const core:
   properties.message_id = bytes_of(outgoing.id);
   properties.timestamp = static_cast<std::uint64_t>(seconds_of(record.event_time > core::Timestamp{} ? record.event_time : outgoing.accepted_at));
   content_type_ = drivers::wire::type_of(record);
-  if (content_type_.size() > kMaxShortString) add_header({"content-type", content_type_});
-  else properties.content_type = bytes_of(content_type_), properties._flags |= AMQP_BASIC_CONTENT_TYPE_FLAG;
+  if (content_type_.size() > kMaxShortString) {
+    add_header({"content-type", content_type_});
+  } else {
+    properties.content_type = bytes_of(content_type_);
+    properties._flags |= AMQP_BASIC_CONTENT_TYPE_FLAG;
+  }
 
   for (const auto& header : record.headers) {
     if (header.name.size() > kMaxShortString) return core::invalid_argument("the name of an AMQP header must have at most 255 bytes");

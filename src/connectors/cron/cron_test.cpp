@@ -42,7 +42,8 @@ struct FakeIntake final : core::Intake {
 struct CronSourceTest : testing::Test {
   void run(const char* from, const char* to) {
     intake.given.clear();
-    intake.now = at(from), intake.end = at(to);
+    intake.now = at(from);
+    intake.end = at(to);
     auto source = make_source(Schedule::parse("0 7 * * *", "Europe/Berlin").value(), [this] { return intake.now; });
     EXPECT_TRUE(source->run(intake));
   }

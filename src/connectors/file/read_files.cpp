@@ -315,8 +315,12 @@ class FilesReader {
       const bool is_surplus = file.mark.rotated && rotated > kMaxRotatedFiles;
       const bool is_idle = idle_time(*file.status) > (file.status->is_deleted ? kKeepDeletedOpen : kKeepOpen);
       if (!is_surplus && (!is_idle || has_writer(file.file) == true)) continue;
-      if (file.mark.rotated) files_.forget(file), --rotated;
-      else if (files_.names_several() || file.status->is_deleted) close(file);
+      if (file.mark.rotated) {
+        files_.forget(file);
+        --rotated;
+      } else if (files_.names_several() || file.status->is_deleted) {
+        close(file);
+      }
     }
   }
 

@@ -30,8 +30,12 @@ Result<void> read_until_closed(RecordReader& reader, const OpenFile& stream, boo
     if (closed && !follow) break;
     if (more) continue;
     intake.push();
-    if (closed) intake.report_caught_up(), intake.sleep(kWriterPollInterval);
-    else is_readable(stream, kStreamPollInterval);
+    if (closed) {
+      intake.report_caught_up();
+      intake.sleep(kWriterPollInterval);
+    } else {
+      is_readable(stream, kStreamPollInterval);
+    }
   }
   return core::ok();
 }

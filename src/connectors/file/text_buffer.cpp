@@ -46,7 +46,8 @@ Result<bool> TextBuffer::fill() {
     reallocate(size + kReadBytes + (size > kReadBytes ? 3 * size : kReadBytes / 4));  // untouched pages cost no memory
   } else if (begin_ > 0) {
     std::memmove(bytes_.get(), bytes_.get() + begin_, size);
-    hashed_ = begin_ = 0, end_ = size;
+    hashed_ = begin_ = 0;
+    end_ = size;
   }
   FLEXI_TRY(const auto count, input_.read({bytes_.get() + end_, kReadBytes}));
   end_ += count;
@@ -76,7 +77,7 @@ void TextBuffer::hash_consumed() {
 
 Position TextBuffer::position() {
   hash_consumed();
-  return {offset_, tail_.size(), checksum_of(tail_), hash_.digest(), lines_, fragment_};
+  return {.offset = offset_, .tail = tail_.size(), .checksum = checksum_of(tail_), .hash = hash_.digest(), .lines = lines_, .fragment = fragment_};
 }
 
 }  // namespace flexi::connectors::file

@@ -24,7 +24,11 @@ class TextBuffer {
   /// Invalidates text(). @return whether there was more
   core::Result<bool> fill();
   std::string_view text() const { return {bytes_.get() + begin_, end_ - begin_}; }
-  void consume(std::size_t bytes, std::uint64_t line_ends) { begin_ += bytes, offset_ += static_cast<std::int64_t>(bytes), lines_ += line_ends; }
+  void consume(std::size_t bytes, std::uint64_t line_ends) {
+    begin_ += bytes;
+    offset_ += static_cast<std::int64_t>(bytes);
+    lines_ += line_ends;
+  }
   /// The last bytes consumed were a record without its end. Only resume() can tell what further bytes mean, so fill() reads none.
   void end_with_fragment(std::size_t bytes) { fragment_ = bytes; }
   /// Frees the memory while nothing arrives.

@@ -161,7 +161,10 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
   if (rotated && !follow_ && !is_rotation_of(mark.name, rotated->path)) rotated.reset();
   const bool is_backup =
       rotated && folder_of(rotated->path) == folder_of(mark.name) && !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
-  if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) return bind(file, *successor, true), false;
+  if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) {
+    bind(file, *successor, true);
+    return false;
+  }
   if (!rotated && searches) rotated = find_by_content(file);
   if (successor && follow_ && (!rotated || is_backup) && !is_quiet(successor->status, kQuietTime)) {
     if (!file.displaced_at) file.displaced_at = std::chrono::steady_clock::now();

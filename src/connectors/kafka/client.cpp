@@ -157,7 +157,10 @@ Result<std::int32_t> Client::partition_count(Clock::time_point deadline) {
     auto code = rd_kafka_metadata(handle_, 0, topic(), &metadata, static_cast<int>(kMetadataTimeout.count()));
     std::int32_t count = 0;
     if (metadata) {
-      if (metadata->topic_cnt == 1) code = metadata->topics[0].err, count = metadata->topics[0].partition_cnt;
+      if (metadata->topic_cnt == 1) {
+        code = metadata->topics[0].err;
+        count = metadata->topics[0].partition_cnt;
+      }
       rd_kafka_metadata_destroy(metadata);
     }
     rd_kafka_poll(handle_, 0);

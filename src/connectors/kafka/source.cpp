@@ -178,7 +178,10 @@ class GroupMember {
   }
 
   Result<void> commit() {
-    if (peek_) return group_.release(), core::ok();
+    if (peek_) {
+      group_.release();
+      return core::ok();
+    }
     auto result = group_.commit(intake_.committed_count(), Clock::now() + kGroupTimeout);
     committed_at_ = Clock::now();
     if (!result && result.error().kind == core::ErrorKind::not_found) {

@@ -159,8 +159,12 @@ class CollectionDestination final : public core::Destination, public core::Recor
       const auto known = digests.find(id_bytes(id));
       if (known == digests.end()) break;
       // Our ids are unique, but a document's own may belong to another, which must not pass for a duplicate.
-      if (id.bytes() == outgoing->id || known->second == digest(document.view().bytes)) outgoing->stored = true, ++skipped_records_;
-      else outgoing->reject(core::conflict("the collection has another document with this _id (to replace it, add ?upsert=yes)"));
+      if (id.bytes() == outgoing->id || known->second == digest(document.view().bytes)) {
+        outgoing->stored = true;
+        ++skipped_records_;
+      } else {
+        outgoing->reject(core::conflict("the collection has another document with this _id (to replace it, add ?upsert=yes)"));
+      }
     }
     return core::ok();
   }

@@ -56,25 +56,38 @@ std::uint64_t Element::timestamp() const {
 Document::Document(View copied) : bson_(copied ? bson_new_from_data(bytes_of(copied), copied.bytes.size()) : bson_new()) {}
 
 Document& Document::text(std::string_view name, std::string_view value) {
-  return bson_append_utf8(get(), data_of(name), length_of(name), data_of(value), length_of(value)), *this;
+  bson_append_utf8(get(), data_of(name), length_of(name), data_of(value), length_of(value));
+  return *this;
 }
 
-Document& Document::int32(std::string_view name, std::int32_t value) { return bson_append_int32(get(), data_of(name), length_of(name), value), *this; }
+Document& Document::int32(std::string_view name, std::int32_t value) {
+  bson_append_int32(get(), data_of(name), length_of(name), value);
+  return *this;
+}
 
-Document& Document::int64(std::string_view name, std::int64_t value) { return bson_append_int64(get(), data_of(name), length_of(name), value), *this; }
+Document& Document::int64(std::string_view name, std::int64_t value) {
+  bson_append_int64(get(), data_of(name), length_of(name), value);
+  return *this;
+}
 
-Document& Document::boolean(std::string_view name, bool value) { return bson_append_bool(get(), data_of(name), length_of(name), value), *this; }
+Document& Document::boolean(std::string_view name, bool value) {
+  bson_append_bool(get(), data_of(name), length_of(name), value);
+  return *this;
+}
 
 Document& Document::timestamp(std::string_view name, std::uint64_t value) {
-  return bson_append_timestamp(get(), data_of(name), length_of(name), static_cast<std::uint32_t>(value >> 32), static_cast<std::uint32_t>(value)), *this;
+  bson_append_timestamp(get(), data_of(name), length_of(name), static_cast<std::uint32_t>(value >> 32), static_cast<std::uint32_t>(value));
+  return *this;
 }
 
 Document& Document::document(std::string_view name, const Document& value) {
-  return bson_append_document(get(), data_of(name), length_of(name), value.get()), *this;
+  bson_append_document(get(), data_of(name), length_of(name), value.get());
+  return *this;
 }
 
 Document& Document::array(std::string_view name, const Document& elements) {
-  return bson_append_array(get(), data_of(name), length_of(name), elements.get()), *this;
+  bson_append_array(get(), data_of(name), length_of(name), elements.get());
+  return *this;
 }
 
 Document& Document::copy(std::string_view name, const Element& value) {

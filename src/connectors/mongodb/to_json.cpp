@@ -11,7 +11,10 @@ namespace flexi::connectors::mongodb {
 
 namespace {
 
-bool append_text(std::string& out, std::string_view text) { return runtime::append_json_string(out, text), runtime::is_utf8(text); }
+bool append_text(std::string& out, std::string_view text) {
+  runtime::append_json_string(out, text);
+  return runtime::is_utf8(text);
+}
 
 void append_double(std::string& out, double number) {
   constexpr double kLargestPlain = 1e15;  // beyond it, the plain form has more digits than are significant
@@ -25,7 +28,10 @@ void append_double(std::string& out, double number) {
 bool append_wrapper(std::string& out, const Element& value) {
   Document wrapped;
   const std::unique_ptr<char, void (*)(void*)> json(bson_as_relaxed_extended_json(wrapped.copy("v", value).get(), nullptr), bson_free);
-  if (!json) return out += "null", false;
+  if (!json) {
+    out += "null";
+    return false;
+  }
   const std::string_view text = json.get();
   const auto begin = text.find(':') + 1;
   runtime::append_without_whitespace(out, text.substr(begin, text.rfind('}') - begin));
@@ -36,7 +42,10 @@ bool append_elements(std::string& out, View container, bool is_array) {
   bool is_valid = !container.first() || !is_wrapper_name(container.first().name());
   out += is_array ? '[' : '{';
   for (auto element = container.first(); element; element.next()) {
-    if (!is_array) is_valid &= append_text(out, element.name()), out += ':';
+    if (!is_array) {
+      is_valid &= append_text(out, element.name());
+      out += ':';
+    }
     is_valid &= append_extended_json(out, element);
     out += ',';
   }
@@ -47,7 +56,11 @@ bool append_elements(std::string& out, View container, bool is_array) {
 
 }  // namespace
 
-bool append_extended_json(std::string& out, View document) { return document ? append_elements(out, document, false) : (out += "null", true); }
+bool append_extended_json(std::string& out, View document) {
+  if (document) return append_elements(out, document, false);
+  out += "null";
+  return true;
+}
 
 bool append_extended_json(std::string& out, const Element& value) {
   switch (value.type()) {

@@ -169,7 +169,10 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   if (!drivers::nats::is_valid_name(options.group)) return from.wrong("option group must be a name without dots, spaces, slashes and wildcards");
   const auto ownership = options.group.empty() ? Ownership::own : Ownership::shared;
   if (options.group.empty()) options.group = default_group(from.reader, from.path);
-  if (from.peek) options.peek = true, options.group.clear();
+  if (from.peek) {
+    options.peek = true;
+    options.group.clear();
+  }
   return std::unique_ptr<core::Source>(std::make_unique<NatsSource>(std::move(server), std::move(options), ownership));
 }
 

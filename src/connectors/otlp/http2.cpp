@@ -89,7 +89,10 @@ class Http2Connection {
     return 0;
   }
 
-  static int on_close(nghttp2_session*, std::int32_t stream, std::uint32_t, void* self) { return of(self).calls_.erase(stream), 0; }
+  static int on_close(nghttp2_session*, std::int32_t stream, std::uint32_t, void* self) {
+    of(self).calls_.erase(stream);
+    return 0;
+  }
 
   static ssize_t read_response(nghttp2_session* session, std::int32_t stream, std::uint8_t* out, std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
                                void* self) {

@@ -48,7 +48,10 @@ class OtlpSource final : public core::Source {
     while (!intake.stopping())
       if (const bool is_waiting = exchanges.await_commits(); !server.run(is_waiting ? 0ms : 200ms) && !is_waiting) intake.report_caught_up();
     // A request that is stored but not answered would be sent again.
-    if (intake.flush(3s)) exchanges.await_commits(), server.run(0ms);
+    if (intake.flush(3s)) {
+      exchanges.await_commits();
+      server.run(0ms);
+    }
     return core::ok();
   }
 

@@ -41,7 +41,10 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   last_mirror_ = nullptr;
   checked_snapshots_.clear();
   // A column may have been altered, and a cast to its former type would change values.
-  if (start > described_at_ + kDefinitionLifetime) mirrors_.clear(), described_at_ = start;
+  if (start > described_at_ + kDefinitionLifetime) {
+    mirrors_.clear();
+    described_at_ = start;
+  }
   std::size_t count = 0;
   for (; count < records.size() && !records[count].is_control && (count == 0 || std::chrono::steady_clock::now() < deadline_); ++count) {
     auto added = add(records[count]);

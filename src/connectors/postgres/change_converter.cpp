@@ -55,7 +55,11 @@ core::Error narrow_column(const Mirror& mirror, const Column& column, const Valu
 
 Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mirror) {
   auto& [target, row, reset] = change_;
-  target.key.clear(), row.columns.clear(), row.cells.clear(), reset.clear(), texts_.clear();
+  target.key.clear();
+  row.columns.clear();
+  row.cells.clear();
+  reset.clear();
+  texts_.clear();
   document_column_ = document_option_.empty() ? mirror.document : document_option_;
   FLEXI_TRY(add_key(event, mirror));
   if (event.kind == ChangeEvent::Kind::remove) return check_limits(event, mirror);
@@ -133,7 +137,10 @@ Result<void> ChangeConverter::add_document(const ChangeEvent& event, const Mirro
 Result<void> ChangeConverter::add_cell(const Column& column, Cell cell) {
   auto& [columns, cells, has_own_id] = change_.row;
   const auto index = static_cast<std::size_t>(std::ranges::find(columns, &column) - columns.begin());
-  if (index == columns.size()) columns.push_back(&column), cells.push_back(cell);
+  if (index == columns.size()) {
+    columns.push_back(&column);
+    cells.push_back(cell);
+  }
   if (cells[index] != cell) return core::invalid_argument("two fields with different values match the column \"" + column.name + "\"");
   return core::ok();
 }

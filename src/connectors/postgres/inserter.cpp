@@ -46,7 +46,10 @@ Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor, c
     is_outdated_ = false;
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
-    if (!converted) return sqlstate_ = kDataException, converted.error();
+    if (!converted) {
+      sqlstate_ = kDataException;
+      return converted.error();
+    }
     const bool in_transaction = records.size() > 1 || cursor || fence_ || guard;
     has_copied_ = false;
     if (in_transaction) {
@@ -87,7 +90,10 @@ Result<void> Inserter::begin(const DefinitionGuard* guard) {
 
 Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* cursor) {
   const auto deadline = std::chrono::steady_clock::now() + kMaxTransactionTime;
-  if (auto checked = fence_ ? fence_->check(table_) : core::ok(); !checked) return sqlstate_.clear(), about(address_, std::move(checked).error());
+  if (auto checked = fence_ ? fence_->check(table_) : core::ok(); !checked) {
+    sqlstate_.clear();
+    return about(address_, std::move(checked).error());
+  }
   std::size_t count = 0;
   do {
     FLEXI_TRY(const auto written, write_run(records.subspan(count)));

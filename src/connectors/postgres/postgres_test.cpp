@@ -64,7 +64,8 @@ TEST(Progress, ReadsTheOlderFormat) { EXPECT_EQ(Progress::parse("17 1 9 7 4 6").
 
 TEST(Progress, IsTakenUp) {
   Progress progress;
-  progress.table = 17, progress.sequence = 9;
+  progress.table = 17;
+  progress.sequence = 9;
   for (auto number : {3, 7}) progress.take(number);
   const auto again = Progress::parse(progress.str()).value();
   EXPECT_EQ(again.str(), progress.str());

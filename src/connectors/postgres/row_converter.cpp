@@ -93,7 +93,9 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
 }
 
 Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
-  row_.columns.clear(), row_.cells.clear(), texts_.clear();
+  row_.columns.clear();
+  row_.cells.clear();
+  texts_.clear();
   row_.has_own_id = false;
   if (outgoing.cell_format != cell_format_) {
     cell_format_ = outgoing.cell_format;
@@ -105,7 +107,10 @@ Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
   } else {
     FLEXI_TRY(add_fields(outgoing));
   }
-  if (target_.id && !row_.has_own_id) row_.columns.push_back(target_.id), row_.cells.emplace_back(outgoing.id);
+  if (target_.id && !row_.has_own_id) {
+    row_.columns.push_back(target_.id);
+    row_.cells.emplace_back(outgoing.id);
+  }
   for (const auto* column : target_.key) {
     const auto index = static_cast<std::size_t>(std::ranges::find(row_.columns, column) - row_.columns.begin());
     if (index == row_.columns.size() || !row_.cells[index]) return core::invalid_argument("column \"" + column->name + "\": the upsert key has no value");

@@ -154,7 +154,8 @@ class GroupReader {
   std::size_t queue_acks() {
     std::size_t commands = 0;
     auto& out = session_.output();
-    for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed; pending_.pop_front(), ++commands) {
+    for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed; pending_.pop_front()) {
+      ++commands;
       append_word_count(out, 3 + pending_.front().count);
       append_word(out, "XACK");
       append_word(out, stream_);

@@ -52,7 +52,10 @@ class Receiver {
       const bool has_worked = server_.run(200ms);
       if (!intake_.stopping()) intake_.push();
       if (!has_worked) intake_.report_caught_up();
-      if (const auto now = SourceServer::Clock::now(); now > counted_at + 1s) report_drops(), counted_at = now;
+      if (const auto now = SourceServer::Clock::now(); now > counted_at + 1s) {
+        report_drops();
+        counted_at = now;
+      }
     }
     // What the kernel has already received would be lost with the sockets.
     for (const auto until = SourceServer::Clock::now() + 500ms; accepts_ && SourceServer::Clock::now() < until && server_.run(0ms);) continue;

@@ -48,7 +48,8 @@ void add_options(Endpoint& endpoint, std::string_view query) {
 Result<Endpoint> parse_expanded(std::string_view url) {
   Endpoint endpoint;
   if (url == "-") {
-    endpoint.scheme = "file", endpoint.path = endpoint.name = "-";
+    endpoint.scheme = "file";
+    endpoint.path = endpoint.name = "-";
     return endpoint;
   }
   const auto parts = runtime::split_url(url);
@@ -116,7 +117,10 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
 }
 
 Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
-  if (inspect) return inspect(describe), core::cancelled("the options were only inspected");
+  if (inspect) {
+    inspect(describe);
+    return core::cancelled("the options were only inspected");
+  }
   runtime::ConfigSources sources;
   const auto known = runtime::list_settings(describe);
   for (auto& [option, value] : options) {
@@ -128,7 +132,10 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
     if (setting == known.end()) {
       std::string names;
       std::set<std::string> keys;
-      for (auto& one : known) names += (names.empty() ? "" : ", ") + one.key, keys.insert(one.key);
+      for (auto& one : known) {
+        names += (names.empty() ? "" : ", ") + one.key;
+        keys.insert(one.key);
+      }
       const auto* nearest = runtime::nearest_name(option, keys);
       return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": the options are " + names) +
                    (nearest ? "; did you mean " + *nearest + "?" : ""));

@@ -22,8 +22,12 @@ Result<DeadLetterRow> read_row(const Statement& row) {
   DeadLetterRow read{.seq = row.integer(0)};
   auto& letter = read.letter;
   FLEXI_TRY(letter.id, core::MessageId::parse(row.text_view(1)));
-  letter.action = row.text(2), letter.payload = row.text(3), letter.reason = row.text(4), letter.attempts = static_cast<unsigned>(row.integer(5));
-  letter.accepted_at = core::from_unix_micros(row.integer(6)), letter.dead_at = core::from_unix_micros(row.integer(7));
+  letter.action = row.text(2);
+  letter.payload = row.text(3);
+  letter.reason = row.text(4);
+  letter.attempts = static_cast<unsigned>(row.integer(5));
+  letter.accepted_at = core::from_unix_micros(row.integer(6));
+  letter.dead_at = core::from_unix_micros(row.integer(7));
   letter.answer = row.text(8);
   return read;
 }

@@ -57,7 +57,10 @@ bool accepts_any_sender(const Endpoint& endpoint) {
 SourceServer::~SourceServer() {
   tasks_.cancel();
   for (auto& connection : connections_) connection.stream.close();
-  for (context_.restart(); tasks_.running() > 0;) context_.run_one_for(100ms), context_.restart();
+  for (context_.restart(); tasks_.running() > 0;) {
+    context_.run_one_for(100ms);
+    context_.restart();
+  }
 }
 
 Result<void> SourceServer::listen(Serve serve, std::string protocol) {

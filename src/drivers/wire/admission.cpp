@@ -163,7 +163,14 @@ core::Handler& Handlers::handler_of(std::string_view action) const {
 
 House house_of(const Ingress& ingress, core::Via way, std::chrono::milliseconds default_timeout, std::chrono::milliseconds max_timeout) {
   const auto& process = ingress.process;
-  return {way, process.admin_token, process.process_key, process.token_always, ingress.login_tokens, ingress.broker == nullptr, default_timeout, max_timeout};
+  return {.way = way,
+          .admin_token = process.admin_token,
+          .process_key = process.process_key,
+          .token_always = process.token_always,
+          .login_tokens = ingress.login_tokens,
+          .peers = ingress.broker == nullptr,
+          .default_timeout = default_timeout,
+          .max_timeout = max_timeout};
 }
 
 void Admitted::complete(core::Request& request, CallContext& beside) && {

@@ -38,7 +38,11 @@ std::string declared_charset(std::string_view content_type) {
 /// JSON begins with two characters of ASCII, and a zero among them is UTF-16. Source: RFC 4627 section 3
 std::string_view utf16_of(std::string_view& body) {
   if (body.size() <= 2 || body.size() % 2 != 0) return {};
-  const auto marked = [&body](std::string_view mark) { return body.starts_with(mark) && (body.remove_prefix(mark.size()), true); };
+  const auto marked = [&body](std::string_view mark) {
+    if (!body.starts_with(mark)) return false;
+    body.remove_prefix(mark.size());
+    return true;
+  };
   if (marked("\xff\xfe")) return "utf-16le";
   if (marked("\xfe\xff")) return "utf-16be";
   if (body[0] != '\0' && body[1] == '\0') return "utf-16le";

@@ -72,8 +72,14 @@ core::Json wrap(const Content& content, bool embeds_json) {
   std::string out(kBegin);
   out += '{';
   const auto member = [&out](std::string_view name) { out.append(out.ends_with('{') ? "\"" : ",\"").append(name).append("\":"); };
-  if (!content.key.empty()) member("key"), append_bytes(out, content.key);
-  if (has_type) member("type"), append_bytes(out, content.type);
+  if (!content.key.empty()) {
+    member("key");
+    append_bytes(out, content.key);
+  }
+  if (has_type) {
+    member("type");
+    append_bytes(out, content.type);
+  }
   if (!content.headers.empty()) {
     member("headers");
     out += '{';

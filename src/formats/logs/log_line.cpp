@@ -21,8 +21,12 @@ constexpr std::size_t kMaxLabelBytes = 1024;
 
 /// Offers the members with these names, in the names' order, and removes the first that is accepted.
 bool extract(std::vector<JsonMember>& members, Names names, auto accept) {
-  for (const auto name : names)
-    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) return members.erase(found), true;
+  for (const auto name : names) {
+    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) {
+      members.erase(found);
+      return true;
+    }
+  }
   return false;
 }
 
@@ -102,7 +106,11 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
   LogLine line{{"", std::string(text)}};
   auto& entry = line.entry;
   std::string buffer;
-  const auto take_data = [&](const JsonMember& member) { return member.kind == Kind::string && (entry.data = as_log_text(member.text, buffer), true); };
+  const auto take_data = [&](const JsonMember& member) {
+    if (member.kind != Kind::string) return false;
+    entry.data = as_log_text(member.text, buffer);
+    return true;
+  };
   const auto take_name = [&](const JsonMember& member) {
     if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
     return !entry.name.empty();

@@ -21,7 +21,8 @@ std::size_t unquote(std::string_view text, std::string& value) {
   for (std::size_t at = 1; at < text.size(); ++at) {
     if (text[at] == '"') return at + 1;
     const auto escape = text[at] == '\\' && at + 1 < text.size() ? kLetters.find(text[at + 1]) : kLetters.npos;
-    value += escape == kLetters.npos ? text[at] : (++at, kMeanings[escape]);
+    value += escape == kLetters.npos ? text[at] : kMeanings[escape];
+    if (escape != kLetters.npos) ++at;
   }
   return 0;
 }

@@ -23,7 +23,11 @@ constexpr std::string_view kFacilities[] = {"kern",   "user",   "mail",     "dae
                                             "local0", "local1", "local2",   "local3", "local4", "local5", "local6",  "local7"};
 constexpr std::size_t kBsdTimeBytes = 15;  ///< "Oct  1 22:14:15"
 
-bool skip(std::string_view& text, std::string_view prefix) { return text.starts_with(prefix) && (text.remove_prefix(prefix.size()), true); }
+bool skip(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
 
 std::string_view take_word(std::string_view& text) {
   const auto word = text.substr(0, text.find(' '));
@@ -52,7 +56,8 @@ std::optional<core::Timestamp> convert_bsd_time(std::string_view text, core::Tim
     return std::nullopt;
   const auto seconds = std::chrono::system_clock::to_time_t(now);
   ::localtime_r(&seconds, &today);
-  parts.tm_mon = static_cast<int>(month / 4), parts.tm_isdst = -1;
+  parts.tm_mon = static_cast<int>(month / 4);
+  parts.tm_isdst = -1;
   const int months_ahead = parts.tm_mon - today.tm_mon;
   parts.tm_year = today.tm_year + (months_ahead > 1 ? -1 : months_ahead == -11 ? 1 : 0);
   return std::chrono::system_clock::from_time_t(std::mktime(&parts));
@@ -63,7 +68,10 @@ std::optional<core::Timestamp> take_bsd_time(std::string_view& text, core::Times
   thread_local std::string last_text;
   thread_local std::optional<core::Timestamp> last_time;
   if (text.size() <= kBsdTimeBytes || text[kBsdTimeBytes] != ' ' || text[3] != ' ') return std::nullopt;
-  if (const auto stamp = text.substr(0, kBsdTimeBytes); stamp != last_text) last_text = stamp, last_time = convert_bsd_time(stamp, now);
+  if (const auto stamp = text.substr(0, kBsdTimeBytes); stamp != last_text) {
+    last_text = stamp;
+    last_time = convert_bsd_time(stamp, now);
+  }
   if (last_time) text.remove_prefix(kBsdTimeBytes + 1);
   return last_time;
 }
@@ -72,7 +80,10 @@ std::optional<core::Timestamp> take_bsd_time(std::string_view& text, core::Times
 std::optional<std::string> take_parameter_value(std::string_view& text) {
   std::string value;
   for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '"') return text.remove_prefix(at + 1), value;
+    if (text[at] == '"') {
+      text.remove_prefix(at + 1);
+      return value;
+    }
     const bool is_escape = text[at] == '\\' && at + 1 < text.size() && std::string_view("\"\\]").find(text[at + 1]) != text.npos;
     value += text[at += is_escape];
   }
@@ -173,7 +184,10 @@ std::optional<SyslogLine> SyslogLine::parse(std::string_view text, core::Timesta
 
 void SyslogLine::append_json(std::string& out) const {
   const auto append_member = [&out](std::string_view name, std::string_view text) {
-    if (!text.empty()) runtime::append_json_string(out.append(name), text), out += ',';
+    if (!text.empty()) {
+      runtime::append_json_string(out.append(name), text);
+      out += ',';
+    }
   };
   out += '{';
   if (time) out.append("\"time\":\"").append(core::to_rfc3339(*time)).append("\",");

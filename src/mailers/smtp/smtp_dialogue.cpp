@@ -41,7 +41,10 @@ void Dialogue::said(std::string_view command) {
   if (command.starts_with("QUIT")) parting_ = true;
   if (parting_) return;  // the goodbye is not the answer that counts
   if (command.starts_with("MAIL FROM:")) stage_ = Stage::sender;
-  if (command.starts_with("RCPT TO:")) stage_ = Stage::recipient, ++recipients_;
+  if (command.starts_with("RCPT TO:")) {
+    stage_ = Stage::recipient;
+    ++recipients_;
+  }
   if (command.starts_with("DATA\r")) stage_ = Stage::text;
   code_ = 0;
   words_.clear();

@@ -8,7 +8,9 @@ namespace {
 
 SmtpOptions options_of(const char* encryption, std::int64_t port) {
   SmtpOptions options;
-  options.host = "smtp.example.com", options.encryption = encryption, options.port = port;
+  options.host = "smtp.example.com";
+  options.encryption = encryption;
+  options.port = port;
   return options;
 }
 

@@ -72,7 +72,12 @@ TEST_F(PerActionTest, AFetchSkipsTheBacklogOfOtherActions) {
     }
     int work = 0;
     sqlite3_progress_handler(
-        c.handle(), 1, [](void* count) { return ++*static_cast<int*>(count), 0; }, &work);
+        c.handle(), 1,
+        [](void* count) {
+          ++*static_cast<int*>(count);
+          return 0;
+        },
+        &work);
     const auto fetched = table.fetch(c, {.action = "log", .caught_up = true, .limit = 10, .now = 2});
     sqlite3_progress_handler(c.handle(), 0, nullptr, nullptr);
     EXPECT_EQ(fetched.value().messages.size(), 1u);

@@ -115,14 +115,16 @@ TEST_F(AmqpBroken, OfManyThatLookAlikeNoneIsLost) {
 TEST_F(AmqpBroken, ThirtyCutsUnderLoadMakeNoDeadLetter) {
   options.concurrency = 1;
   options.heartbeat = 1'000ms;
-  options.actions.clear(), options.retry_steps = 0;  // what is not there need not be declared by each new connection
+  options.actions.clear();
+  options.retry_steps = 0;  // what is not there need not be declared by each new connection
   options.reconnect_delay = 20ms;
   options.max_reconnect_delay = 100ms;
   options.reconnect_patience = 20'000ms;  // a publish waits for its connection
   kept.hold = true;
   auto& a = transport();
   auto& b = transport();
-  serve(a, kept), serve(b, kept);
+  serve(a, kept);
+  serve(b, kept);
   auto& client = connect(a);
   std::set<std::string> ids = publish(client, 60);
   for (int cut = 0; cut < 30; ++cut) {

@@ -20,7 +20,7 @@ core::awaitable<Result<void>> count_all(Connection& connection, std::vector<Queu
     if (!connection.is_open(kCountChannel)) {
       FLEXI_CO_TRY(co_await connection.open_channel(kCountChannel, nullptr));
     }
-    amqp_queue_declare_t declare{0, bytes_of(depth.queue), 1, 0, 0, 0, 0, amqp_empty_table};
+    amqp_queue_declare_t declare{.queue = bytes_of(depth.queue), .passive = 1, .arguments = amqp_empty_table};
     FLEXI_CO_TRY(auto seen, co_await connection.call(kCountChannel, AMQP_QUEUE_DECLARE_METHOD, &declare));
     depth.exists = !seen.refused();  // no such queue, yet
     depth.messages = seen.messages;

@@ -61,7 +61,7 @@ core::awaitable<Result<void>> Letters::take_some(const WorkQueue& work, std::siz
 }
 
 core::awaitable<Result<std::uint32_t>> Letters::count(const WorkQueue& work) {
-  amqp_queue_declare_t declare{0, bytes_of(work.dead), 1, 0, 0, 0, 0, amqp_empty_table};
+  amqp_queue_declare_t declare{.queue = bytes_of(work.dead), .passive = 1, .arguments = amqp_empty_table};
   auto seen = co_await connection_.call(kChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
   if (!seen) co_return seen.error();
   if (seen.value().refused()) co_return core::unavailable("the dead letters can't be looked at", seen.value().text);
@@ -121,8 +121,12 @@ void Letters::on_return(std::uint16_t, std::string, std::string, Message message
 }
 
 void Letters::on_confirm(std::uint64_t tag, bool multiple, bool ack) {
-  for (auto& one : sent_)
-    if (!one.done && (one.tag == tag || (multiple && one.tag < tag))) one.done = true, one.nacked = !ack;
+  for (auto& one : sent_) {
+    if (!one.done && (one.tag == tag || (multiple && one.tag < tag))) {
+      one.done = true;
+      one.nacked = !ack;
+    }
+  }
 }
 
 void Letters::on_channel_closed(const MethodReply& refusal) { connection_.fail(refusal_of(refusal)); }
@@ -146,7 +150,7 @@ core::awaitable<Result<void>> lock(Visit& visit, const Shared& shared) {
   for (;;) {
     auto opened = co_await visit.connection.open_channel(kLockChannel, nullptr);
     if (!opened) co_return opened.error();
-    amqp_queue_declare_t declare{0, bytes_of(name), 0, 0, 1, 1, 0, amqp_empty_table};
+    amqp_queue_declare_t declare{.queue = bytes_of(name), .exclusive = 1, .auto_delete = 1, .arguments = amqp_empty_table};
     auto declared = co_await visit.connection.call(kLockChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
     if (!declared) co_return declared.error();
     if (!declared.value().refused()) co_return core::ok();
@@ -163,7 +167,7 @@ core::awaitable<Result<bool>> exists(Connection& connection, const std::string& 
   if (!connection.is_open(kProbeChannel)) {
     FLEXI_CO_TRY(co_await connection.open_channel(kProbeChannel, nullptr));
   }
-  amqp_queue_declare_t declare{0, bytes_of(queue), 1, 0, 0, 0, 0, amqp_empty_table};
+  amqp_queue_declare_t declare{.queue = bytes_of(queue), .passive = 1, .arguments = amqp_empty_table};
   FLEXI_CO_TRY(auto seen, co_await connection.call(kProbeChannel, AMQP_QUEUE_DECLARE_METHOD, &declare));
   if (!seen.refused()) co_return true;
   // A queue whose node is down is refused with the same code, and it may hold messages.

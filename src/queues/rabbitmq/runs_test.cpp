@@ -54,7 +54,8 @@ TEST(AmqpRuns, AnAcknowledgementMayBeLost) {
 
 TEST(AmqpRuns, MessagesThatLookAlikeAreAsManyAsTheyWere) {
   Runs runs(10);
-  runs.begin(message(7), 1), runs.begin(message(7), 2);
+  runs.begin(message(7), 1);
+  runs.begin(message(7), 2);
   runs.lose();
   EXPECT_TRUE(runs.again(message(7), 1));
   EXPECT_TRUE(runs.again(message(7), 2));

@@ -43,7 +43,8 @@ std::string toml_text(auto value) { return text_of(value); }
 auto masked(const auto& value) { return value; }
 std::string masked(const std::string& value) { return value.find("://") < value.find(' ') ? mask_secrets(value) : value; }
 NamedAddress masked(NamedAddress entry) {
-  entry.url = masked(entry.url), entry.renamed_from = masked(entry.renamed_from);
+  entry.url = masked(entry.url);
+  entry.renamed_from = masked(entry.renamed_from);
   for (auto& [name, value] : entry.headers)
     if (!is_reference(value.substr(value.starts_with("Bearer ") ? value.find(' ') + 1 : 0))) value = kHidden;
   for (auto& [key, value] : entry.settings) {

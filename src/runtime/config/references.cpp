@@ -35,13 +35,15 @@ Result<std::string> expand_each(std::string_view text, std::vector<std::string>*
   for (std::size_t at = 0; at < text.size();) {
     const auto rest = text.substr(at);
     if (rest.starts_with("$${")) {
-      out += "${", at += 3;
+      out += "${";
+      at += 3;
     } else if (rest.starts_with("${")) {
       const auto close = rest.find('}');
       FLEXI_TRY(auto value, value_of_reference(std::string(close == rest.npos ? "" : rest.substr(2, close - 2))));
       if (encodes_at(at)) value = percent_encode(value);
       if (values) values->push_back(value);
-      out += value, at += close + 1;
+      out += value;
+      at += close + 1;
     } else {
       out += text[at++];
     }

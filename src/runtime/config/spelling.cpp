@@ -29,8 +29,12 @@ const std::string* nearest_name(const std::string& typed, const std::set<std::st
   const std::string* nearest = nullptr;
   // Of a short name less may be wrong: else any three letters would be near to "log".
   std::size_t best = std::min<std::size_t>(4, (typed.size() + 3) / 2);
-  for (auto& candidate : known)
-    if (auto distance = edit_distance(typed, candidate); distance < best) best = distance, nearest = &candidate;
+  for (auto& candidate : known) {
+    if (auto distance = edit_distance(typed, candidate); distance < best) {
+      best = distance;
+      nearest = &candidate;
+    }
+  }
   return nearest;
 }
 

@@ -219,7 +219,8 @@ TEST_F(StreamTest, FilesThatCantBeUsedAreNamedWithWhatToDo) {
   write_certificate(other_);
   const TestCertificate old{.certificate = folder_ + "/old.pem", .key = folder_ + "/old.key", .begins = -7200, .ends = -3600};
   const TestCertificate early{.certificate = folder_ + "/early.pem", .key = folder_ + "/early.key", .begins = 3600, .ends = 7200};
-  write_certificate(old), write_certificate(early);
+  write_certificate(old);
+  write_certificate(early);
   const std::tuple<TlsFiles, std::string, std::string> table[] = {
       {{.certificate_file = folder_ + "/absent", .key_file = mine_.key}, "certificate_file", "No such file"},
       {{.certificate_file = mine_.key, .key_file = mine_.key}, "certificate_file", "contains no PEM certificate"},

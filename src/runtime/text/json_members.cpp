@@ -16,7 +16,10 @@ bool read_member(simdjson::ondemand::value value, JsonMember& member) {
   using Kind = JsonMember::Kind;
   Type type{};
   if (value.type().get(type)) return false;
-  if (type == Type::string) return member.kind = Kind::string, !value.get_string().get(member.text);
+  if (type == Type::string) {
+    member.kind = Kind::string;
+    return !value.get_string().get(member.text);
+  }
   if (type != Type::object && type != Type::array) {
     member.kind = type == Type::null ? Kind::null : Kind::scalar;
     member.text = trimmed(value.raw_json_token());

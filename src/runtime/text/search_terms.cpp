@@ -42,7 +42,10 @@ std::size_t remove_accents(std::uint8_t* text, std::size_t size) {
   for (std::size_t at = 0; at < size;) {
     ucs4_t character = 0;
     const auto length = static_cast<std::size_t>(::u8_mbtouc_unsafe(&character, text + at, size - at));
-    if (!is_accent(character)) ::memmove(text + kept, text + at, length), kept += length;
+    if (!is_accent(character)) {
+      ::memmove(text + kept, text + at, length);
+      kept += length;
+    }
     at += length;
   }
   return kept;

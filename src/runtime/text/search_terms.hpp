@@ -15,7 +15,8 @@ namespace flexi::runtime {
 void fold(std::string_view text, std::string& out);
 inline std::string folded(std::string_view text) {
   std::string out;
-  return fold(text, out), out;
+  fold(text, out);
+  return out;
 }
 
 /// Splits folded text into characters, each with the small letters that fold() makes it of: for who must say the same as a regular expression.

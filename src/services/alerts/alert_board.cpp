@@ -31,7 +31,8 @@ std::vector<Alert> AlertBoard::look(const std::vector<Condition>& now, core::Tim
   for (auto& condition : now) {
     auto& lasting = lasting_.try_emplace(condition.cause, Lasting{.text = condition.text, .since = at}).first->second;
     if (lasting.told || at - lasting.since < after_) continue;
-    lasting.told = true, lasting.text = condition.text;
+    lasting.told = true;
+    lasting.text = condition.text;
     told.push_back(add({.cause = condition.cause, .text = condition.text, .since = lasting.since, .at = at}));
   }
   return told;

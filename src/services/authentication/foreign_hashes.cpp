@@ -50,10 +50,15 @@ Spelling from_django(std::string_view text) {
   const auto digest = runtime::base64_decode(parts.back());
   if (!digest) return std::nullopt;
   if (parts.front() == "scrypt" && parts.size() == 6)
-    return spelled({Kind::scrypt, number(parts[1]), number(parts[3]), number(parts[4]), std::string(parts[2]), *digest});
+    return spelled({.kind = Kind::scrypt,
+                    .rounds = number(parts[1]),
+                    .block = number(parts[3]),
+                    .lanes = number(parts[4]),
+                    .salt = std::string(parts[2]),
+                    .digest = *digest});
   const bool is_sha1 = parts.front() == "pbkdf2_sha1";
   if (parts.size() != 4 || (!is_sha1 && parts.front() != "pbkdf2_sha256")) return std::nullopt;
-  return spelled({is_sha1 ? Kind::pbkdf2_sha1 : Kind::pbkdf2_sha256, number(parts[1]), 0, 0, std::string(parts[2]), *digest});
+  return spelled({.kind = is_sha1 ? Kind::pbkdf2_sha1 : Kind::pbkdf2_sha256, .rounds = number(parts[1]), .salt = std::string(parts[2]), .digest = *digest});
 }
 
 /// "400$8$1$salt$digest", all in hexadecimal digits, of Ruby's scrypt, which leaves out zero bytes at the salt's beginning.
@@ -63,7 +68,12 @@ Spelling from_ruby(std::string_view text) {
   if (parts.size() != 5 || text.find_first_not_of("0123456789abcdef$") != text.npos || parts[3].size() == kOldSaltDigits) return std::nullopt;
   auto salt = parts[3];
   while (salt.starts_with("00")) salt.remove_prefix(2);
-  return spelled({Kind::scrypt, number(parts[0], 16), number(parts[1], 16), number(parts[2], 16), bytes_of_hex(salt), bytes_of_hex(parts[4])});
+  return spelled({.kind = Kind::scrypt,
+                  .rounds = number(parts[0], 16),
+                  .block = number(parts[1], 16),
+                  .lanes = number(parts[2], 16),
+                  .salt = bytes_of_hex(salt),
+                  .digest = bytes_of_hex(parts[4])});
 }
 
 /// An object, or the text of one, as Keycloak has both.
@@ -104,7 +114,7 @@ Spelling from_keycloak(std::string_view text) {
     return Argon2Hash::parse(hash.to_string()) ? Spelling(hash.to_string()) : std::nullopt;
   }
   for (auto& [name, kind] : {std::pair{"pbkdf2", Kind::pbkdf2_sha1}, {"pbkdf2-sha256", Kind::pbkdf2_sha256}, {"pbkdf2-sha512", Kind::pbkdf2_sha512}})
-    if (algorithm.value() == name) return spelled({kind, *iterations.value(), 0, 0, *salt_bytes, *digest});
+    if (algorithm.value() == name) return spelled({.kind = kind, .rounds = *iterations.value(), .salt = *salt_bytes, .digest = *digest});
   return std::nullopt;
 }
 

@@ -69,7 +69,11 @@ core::awaitable<bool> PublishedTracker::pass(milliseconds young, CallContext con
   const auto stopped = co_await sweep(0, before, context);
   cursor_ = stopped == 0 ? 0 : co_await sweep(std::max(cursor_, stopped), before, context);
   if (!left_) {
-    for (auto& [action, followed] : followed_) followed.watch.forget(), followed.listed = -1, followed.unlisted = 0;
+    for (auto& [action, followed] : followed_) {
+      followed.watch.forget();
+      followed.listed = -1;
+      followed.unlisted = 0;
+    }
     blind_ = false;
     co_return stopped != 0;
   }

@@ -59,7 +59,13 @@ core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters&
         continue;
       }
       const auto [entry, is_new] = index.try_emplace(key, groups.size());
-      if (is_new) groups.push_back({key.first, key.second, letter.id.str(), letter.reason, letter.dead_at, letter.dead_at});
+      if (is_new)
+        groups.push_back({.action = key.first,
+                          .cause = key.second,
+                          .newest_id = letter.id.str(),
+                          .newest_reason = letter.reason,
+                          .first_at = letter.dead_at,
+                          .last_at = letter.dead_at});
       groups[entry->second].count += 1;
       groups[entry->second].first_at = letter.dead_at;
     }

@@ -21,7 +21,10 @@ bool take_token(std::string_view& text) {
 bool take_quoted(std::string_view& text) {
   for (std::size_t i = 1; i < text.size(); ++i) {
     if (text[i] < 0x20 || text[i] == 0x7f) return false;
-    if (text[i] == '"') return text.remove_prefix(i + 1), true;
+    if (text[i] == '"') {
+      text.remove_prefix(i + 1);
+      return true;
+    }
     if (text[i] == '\\') ++i;
   }
   return false;

@@ -11,7 +11,8 @@ namespace {
 
 MimeContent content(std::vector<core::Attachment> attachments) {
   MimeContent made{.id = core::MessageId::parse("order:17").value(), .domain = "example.com", .from = {"", "a@example.com"}, .to = {{"", "b@example.com"}}};
-  made.plain = "text", made.html = "<img src=\"cid:logo\">";
+  made.plain = "text";
+  made.html = "<img src=\"cid:logo\">";
   made.attachments = std::move(attachments);
   return made;
 }

@@ -56,7 +56,10 @@ class QueueImport {
     const auto at = label_.find('@');
     const auto action = label_.substr(0, at);
     core::RowId last_id = stored.sources.empty() ? 0 : stored.sources.back().id;
-    for (const auto& row : stored.flows) last_id = std::max(last_id, row.id), flow_ = row.action == action ? row : flow_;
+    for (const auto& row : stored.flows) {
+      last_id = std::max(last_id, row.id);
+      flow_ = row.action == action ? row : flow_;
+    }
     for (const auto& row : stored.cursors) last_id = std::max(last_id, row.id);
     if (flow_.id == 0) flow_ = {++last_id, action, action};
     if (at == label_.npos) return core::ok();
@@ -94,7 +97,13 @@ class QueueImport {
           .caller = row.text_view(4),
           .hops = hops};
       const auto encoded = entry.encode();
-      core::KeyRow key{flow_.id, flow_.end + batch_.size(), entry.id(), static_cast<std::uint64_t>(row.integer(7)), {}, now_, entry.expires_at};
+      core::KeyRow key{.flow = flow_.id,
+                       .offset = flow_.end + batch_.size(),
+                       .id = entry.id(),
+                       .digest = static_cast<std::uint64_t>(row.integer(7)),
+                       .targets = {},
+                       .at = now_,
+                       .expires_at = entry.expires_at};
       auto& counts = transaction_.change(cursor_).added;
       counts.accepted += 1;
       if (row.integer(9) == 0) {
@@ -107,7 +116,14 @@ class QueueImport {
       } else {
         (state == core::HeldRow::State::dead ? counts.dead : counts.delayed) += 1;
         counts.held_bytes += std::ssize(encoded);
-        transaction_.held.push_back({0, flow_.id, cursor_, entry.id(), state, time_at(row, 9), row.integer(10), row.text(11), encoded});
+        transaction_.held.push_back({.flow = flow_.id,
+                                     .cursor = cursor_,
+                                     .id = entry.id(),
+                                     .state = state,
+                                     .at = time_at(row, 9),
+                                     .attempts = row.integer(10),
+                                     .reason = row.text(11),
+                                     .entry = encoded});
         held_keys_.push_back(std::move(key));
       }
       if ((bytes += encoded.size()) < kImportStepBytes) continue;
@@ -120,9 +136,17 @@ class QueueImport {
     if (!batch_.empty()) {
       const auto batch = std::make_shared<const core::Batch>(std::exchange(batch_, {}));
       const auto bytes = std::ssize(batch->bytes());
-      transaction_.batches.push_back({flow_.id, flow_.end, flow_.end + batch->size(), {cursor_}, (*batch)[0].accepted_at, "", bytes, batch});
+      transaction_.batches.push_back({.flow = flow_.id,
+                                      .first = flow_.end,
+                                      .end = flow_.end + batch->size(),
+                                      .targets = {cursor_},
+                                      .appended_at = (*batch)[0].accepted_at,
+                                      .hops = "",
+                                      .bytes = bytes,
+                                      .batch = batch});
       auto& change = transaction_.change(cursor_);
-      change.added.pending = std::ssize(*batch), change.added.pending_bytes = bytes;
+      change.added.pending = std::ssize(*batch);
+      change.added.pending_bytes = bytes;
       change.end = flow_.end += batch->size();
       if (progress_) change.progress = progress_->encode();
       flow_.bytes += bytes;

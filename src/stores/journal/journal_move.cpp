@@ -48,14 +48,21 @@ class JournalCopy {
     FLEXI_TRY(copy("journal_batches", [this](const Statement& row) -> Result<void> {
       FLEXI_TRY(auto batch, read_whole_batch(row));
       bytes_ += static_cast<std::size_t>(batch.bytes);
-      return next_.batches.push_back(std::move(batch)), core::ok();
+      next_.batches.push_back(std::move(batch));
+      return core::ok();
     }));
     FLEXI_TRY(copy("journal_spans", &Transaction::spans, read_span));
     FLEXI_TRY(copy("journal_keys", &Transaction::keys, read_key));
-    FLEXI_TRY(copy("journal_held", &Transaction::held, [this](const Statement& row) { return bytes_ += row.text_view(8).size(), read_held(row); }));
+    FLEXI_TRY(copy("journal_held", &Transaction::held, [this](const Statement& row) {
+      bytes_ += row.text_view(8).size();
+      return read_held(row);
+    }));
     FLEXI_TRY(copy("journal_deliveries", &Transaction::deliveries, read_delivery));
     FLEXI_TRY(copy("journal_attempts", &Transaction::attempts, read_attempt));
-    return copy("journal_seen", &Transaction::seen, [this](const Statement& row) { return bytes_ += row.text_view(2).size(), read_seen(row); });
+    return copy("journal_seen", &Transaction::seen, [this](const Statement& row) {
+      bytes_ += row.text_view(2).size();
+      return read_seen(row);
+    });
   }
 
  private:
@@ -73,7 +80,10 @@ class JournalCopy {
     }
   }
   Result<void> copy(const std::string& table, auto rows, auto read) {
-    return copy(table, [&](const Statement& row) -> Result<void> { return (next_.*rows).push_back(read(row)), core::ok(); });
+    return copy(table, [&](const Statement& row) -> Result<void> {
+      (next_.*rows).push_back(read(row));
+      return core::ok();
+    });
   }
 
   Result<void> flush() {

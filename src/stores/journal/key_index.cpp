@@ -29,8 +29,13 @@ Result<std::vector<std::pair<std::int64_t, KeyIndex::Place>>> unindexed_keys(Con
 }  // namespace
 
 core::KeyRow read_key(const Statement& row) {
-  return {row.integer(0),  offset_at(row, 1), row.text(2), static_cast<std::uint64_t>(row.integer(3)), decode_targets(row.text_view(4)),
-          time_at(row, 5), time_at(row, 6)};
+  return {.flow = row.integer(0),
+          .offset = offset_at(row, 1),
+          .id = row.text(2),
+          .digest = static_cast<std::uint64_t>(row.integer(3)),
+          .targets = decode_targets(row.text_view(4)),
+          .at = time_at(row, 5),
+          .expires_at = time_at(row, 6)};
 }
 
 Result<void> extend_key_index(Connection& c) {

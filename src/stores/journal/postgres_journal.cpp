@@ -73,7 +73,10 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
       FLEXI_TRY(pool().ask("SELECT", {}));
     }
     auto changed = apply(transaction);
-    if (!changed) return pool().roll_back(), changed;
+    if (!changed) {
+      pool().roll_back();
+      return changed;
+    }
     FLEXI_TRY(pool().commit());
     return changed;
   }
@@ -121,9 +124,16 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
       const bool is_node = f.number() == 1;
       const auto n = f.numbers();
       if (is_node)
-        members.nodes.push_back({f.bytes(), f.bytes(), decode_targets(f.view()), decode_targets(f.view()), f.bytes(), std::chrono::milliseconds(n[0]),
-                                 n[1] != 0});
-      else members.leases.push_back({n[0], n[1], f.bytes(), static_cast<std::uint64_t>(n[2]), n[3], n[4] != 0});
+        members.nodes.push_back({.id = f.bytes(),
+                                 .name = f.bytes(),
+                                 .configured = decode_targets(f.view()),
+                                 .offered = decode_targets(f.view()),
+                                 .report = f.bytes(),
+                                 .silent_for = std::chrono::milliseconds(n[0]),
+                                 .expired = n[1] != 0});
+      else
+        members.leases
+            .push_back({.endpoint = n[0], .slot = n[1], .node = f.bytes(), .token = static_cast<std::uint64_t>(n[2]), .retries = n[3], .is_void = n[4] != 0});
     }
     std::ranges::sort(members.nodes, {}, &core::NodeRow::id);
     std::ranges::sort(members.leases, {}, [](auto& row) { return std::pair(row.endpoint, row.slot); });
@@ -226,12 +236,28 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     const auto identity = f.view();
     core::ByteReader names(f.view());
     const auto name = [&names](std::uint64_t size) { return std::string(names.bytes(size)); };
-    return {n[0], n[1], decode_identity(identity), n[2] != 0, name(n[4]), name(n[5]), name(n[6]), name(names.remaining()), f.bytes(), n[3]};
+    return {.id = n[0],
+            .flow = n[1],
+            .identity = decode_identity(identity),
+            .retired = n[2] != 0,
+            .first_action = name(n[4]),
+            .first_display = name(n[5]),
+            .id_seed = name(n[6]),
+            .reader = name(names.remaining()),
+            .checkpoint = f.bytes(),
+            .digest_ids_left = n[3]};
   }
 
   static core::CursorRow cursor_of(const std::vector<std::int64_t>& n, Fields& f) {
-    core::CursorRow row{n[0], n[2],      decode_identity(f.view()),       n[3] != 0, f.bytes(), static_cast<core::Offset>(n[4]),
-                        {},   f.bytes(), static_cast<std::uint64_t>(n[1])};
+    core::CursorRow row{.id = n[0],
+                        .flow = n[2],
+                        .identity = decode_identity(f.view()),
+                        .parked = n[3] != 0,
+                        .progress = f.bytes(),
+                        .end = static_cast<core::Offset>(n[4]),
+                        .counts = {},
+                        .paused = f.bytes(),
+                        .version = static_cast<std::uint64_t>(n[1])};
     for (std::size_t i = 5; const auto field : core::CursorCounts::fields()) row.counts.*field = n[i++];
     return row;
   }
@@ -243,11 +269,24 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
       Fields f(rows, i);
       const auto kind = f.number();
       const auto n = f.numbers();
-      if (kind == 0) answer.numbers = n, state.epoch = f.bytes(), answer.membership = f.bytes();
-      else if (kind == 1) state.flows.push_back({n[0], f.bytes(), f.bytes(), static_cast<core::Offset>(n[2]), n[3], static_cast<std::uint64_t>(n[1])});
-      else if (kind == kSourceKind) state.sources.push_back(source_of(n, f));
-      else if (kind == kPauseKind) state.pauses.push_back({n[0], f.bytes()});
-      else state.cursors.push_back(cursor_of(n, f));
+      if (kind == 0) {
+        answer.numbers = n;
+        state.epoch = f.bytes();
+        answer.membership = f.bytes();
+      } else if (kind == 1) {
+        state.flows.push_back({.id = n[0],
+                               .action = f.bytes(),
+                               .first_action = f.bytes(),
+                               .end = static_cast<core::Offset>(n[2]),
+                               .bytes = n[3],
+                               .version = static_cast<std::uint64_t>(n[1])});
+      } else if (kind == kSourceKind) {
+        state.sources.push_back(source_of(n, f));
+      } else if (kind == kPauseKind) {
+        state.pauses.push_back({n[0], f.bytes()});
+      } else {
+        state.cursors.push_back(cursor_of(n, f));
+      }
     }
     if (!state.epoch.empty() && state.epoch != pool().epoch()) return replaced_journal();
     if (answer.numbers.size() < 2 || answer.numbers[0] == 0) return between_generations();

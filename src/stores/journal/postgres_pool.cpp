@@ -103,7 +103,9 @@ Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
     const auto index = (first + tried) % info_.hosts.size();
     const auto& host = info_.hosts[index];
     auto keywords = info_.values;
-    keywords["host"] = host.name, keywords["hostaddr"] = host.address, keywords["port"] = host.port;
+    keywords["host"] = host.name;
+    keywords["hostaddr"] = host.address;
+    keywords["port"] = host.port;
     keywords["target_session_attrs"] = "read-write";
     keywords.try_emplace("application_name", "flexiconnect journal");
     opened = pg::BlockingConnection::open(std::move(keywords), stall_time_, sqlstate, interrupted);
@@ -205,7 +207,10 @@ Result<pg::Rows> ConnectionPool::ask_on_heartbeat_lane(const std::string& sql, c
   };
   if (!heartbeat_ || !heartbeat_->is_alive()) {
     auto opened = connect(Lane::heartbeat);
-    if (!opened) return conclude(true), opened.error();
+    if (!opened) {
+      conclude(true);
+      return opened.error();
+    }
     heartbeat_ = std::move(opened).value();
   }
   abandoned_.terminate(*heartbeat_, stall_time_);

@@ -19,7 +19,15 @@ const std::string kBatchColumns = "flow, first_offset, end_offset, targets, appe
 /// Offsets are unsigned, and their limit is used as "no limit".
 std::int64_t as_bigint(Offset offset) { return static_cast<std::int64_t>(std::min<Offset>(offset, std::numeric_limits<std::int64_t>::max())); }
 
-core::BatchRow batch_of(Fields& f) { return {f.number(), f.offset(), f.offset(), decode_targets(f.view()), f.time(), f.bytes(), f.number()}; }
+core::BatchRow batch_of(Fields& f) {
+  return {.flow = f.number(),
+          .first = f.offset(),
+          .end = f.offset(),
+          .targets = decode_targets(f.view()),
+          .appended_at = f.time(),
+          .hops = f.bytes(),
+          .bytes = f.number()};
+}
 
 Result<core::BatchRow> whole_batch_of(Fields& f) {
   auto row = batch_of(f);
@@ -28,7 +36,15 @@ Result<core::BatchRow> whole_batch_of(Fields& f) {
 }
 
 core::HeldRow held_of(Fields& f) {
-  return {f.number(), f.number(), f.number(), f.bytes(), static_cast<core::HeldRow::State>(f.number()), f.time(), f.number(), f.bytes(), f.bytes()};
+  return {.serial = f.number(),
+          .flow = f.number(),
+          .cursor = f.number(),
+          .id = f.bytes(),
+          .state = static_cast<core::HeldRow::State>(f.number()),
+          .at = f.time(),
+          .attempts = f.number(),
+          .reason = f.bytes(),
+          .entry = f.bytes()};
 }
 
 core::SeenRow seen_of(Fields& f) { return {f.number(), f.number(), decode_ids(f.view())}; }
@@ -81,8 +97,16 @@ Result<void> PostgresQueries::scan(const Scan& range, const Visitor& visit) {
 Result<std::vector<core::AttemptRow>> PostgresQueries::find_attempts(std::string_view id) {
   Parameters p;
   return select("SELECT * FROM flexi_journal_attempts WHERE id = " + p.one(id) + " ORDER BY at, number", p, [](Fields& f) {
-    return core::AttemptRow{f.number(), f.number(), f.bytes(), f.number(), f.time(), std::chrono::microseconds(f.number()), static_cast<int>(f.number()),
-                            f.bytes(),  f.bytes()};
+    return core::AttemptRow{
+        .flow = f.number(),
+        .cursor = f.number(),
+        .id = f.bytes(),
+        .number = f.number(),
+        .at = f.time(),
+        .duration = std::chrono::microseconds(f.number()),
+        .status = static_cast<int>(f.number()),
+        .reason = f.bytes(),
+        .body = f.bytes()};
   });
 }
 
@@ -101,8 +125,15 @@ Result<std::vector<core::KeyRow>> PostgresQueries::find_keys(RowId flow, std::sp
   Parameters p;
   const auto sql = "SELECT k.* FROM unnest(" + p.array(ids, std::identity()) +
                    ") WITH ORDINALITY given(id, place), LATERAL (SELECT * FROM flexi_journal_keys WHERE id = given.id OFFSET 0) k";
-  return select(sql + (flow == 0 ? "" : " WHERE k.flow = " + p.one(flow)) + " ORDER BY place, k.flow, at_offset", p,
-                [](Fields& f) { return core::KeyRow{f.number(), f.offset(), f.bytes(), f.offset(), decode_targets(f.view()), f.time(), f.time()}; });
+  return select(sql + (flow == 0 ? "" : " WHERE k.flow = " + p.one(flow)) + " ORDER BY place, k.flow, at_offset", p, [](Fields& f) {
+    return core::KeyRow{.flow = f.number(),
+                        .offset = f.offset(),
+                        .id = f.bytes(),
+                        .digest = f.offset(),
+                        .targets = decode_targets(f.view()),
+                        .at = f.time(),
+                        .expires_at = f.time()};
+  });
 }
 
 Result<std::vector<core::HeldRow>> PostgresQueries::find_held(std::string_view id) {
@@ -122,8 +153,10 @@ Result<std::optional<core::DeliveryRow>> PostgresQueries::find_delivery(RowId, R
   Parameters p;
   const auto sql =
       "SELECT * FROM flexi_journal_deliveries WHERE cursor = " + p.one(cursor) + " AND end_offset > " + p.one(offset) + " ORDER BY end_offset LIMIT 1";
-  FLEXI_TRY(auto rows,
-            select(sql, p, [](Fields& f) { return core::DeliveryRow{f.number(), f.number(), f.offset(), f.offset(), f.time(), f.bytes(), f.bytes()}; }));
+  FLEXI_TRY(auto rows, select(sql, p, [](Fields& f) {
+              return core::DeliveryRow{
+                  .flow = f.number(), .cursor = f.number(), .first = f.offset(), .end = f.offset(), .at = f.time(), .outcomes = f.bytes(), .replies = f.bytes()};
+            }));
   if (rows.empty() || rows.front().first > offset) return std::nullopt;
   return std::optional(std::move(rows.front()));
 }

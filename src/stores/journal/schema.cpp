@@ -65,13 +65,25 @@ Result<bool> has_table(Connection& connection, std::string_view name) {
 Result<core::Journal::Snapshot> load_snapshot(Connection& connection) {
   const auto read_flow = [](const Statement& row) { return core::FlowRow{row.integer(0), row.text(1), row.text(2), offset_at(row, 3), row.integer(4)}; };
   const auto read_source = [](const Statement& row) {
-    return core::SourceRow{row.integer(0),      row.integer(1), decode_identity(row.text_view(2)),
-                           row.integer(3) != 0, row.text(4),    row.text(5),
-                           row.text(6),         row.text(7),    row.text(8),
-                           row.integer(9)};
+    return core::SourceRow{
+        .id = row.integer(0),
+        .flow = row.integer(1),
+        .identity = decode_identity(row.text_view(2)),
+        .retired = row.integer(3) != 0,
+        .first_action = row.text(4),
+        .first_display = row.text(5),
+        .id_seed = row.text(6),
+        .reader = row.text(7),
+        .checkpoint = row.text(8),
+        .digest_ids_left = row.integer(9)};
   };
   const auto read_cursor = [](const Statement& row) {
-    core::CursorRow cursor{row.integer(0), row.integer(1), decode_identity(row.text_view(2)), row.integer(3) != 0, row.text(4), offset_at(row, 5)};
+    core::CursorRow cursor{.id = row.integer(0),
+                           .flow = row.integer(1),
+                           .identity = decode_identity(row.text_view(2)),
+                           .parked = row.integer(3) != 0,
+                           .progress = row.text(4),
+                           .end = offset_at(row, 5)};
     for (int column = 6; const auto field : core::CursorCounts::fields()) cursor.counts.*field = row.integer(column++);
     return cursor;
   };

@@ -184,7 +184,10 @@ class DatabaseJournal final : public SqliteJournal {
 
   Result<Lease> reader() override {
     std::unique_ptr<Connection> connection;
-    if (std::lock_guard lock(mutex_); !idle_.empty()) connection = std::move(idle_.back()), idle_.pop_back();
+    if (std::lock_guard lock(mutex_); !idle_.empty()) {
+      connection = std::move(idle_.back());
+      idle_.pop_back();
+    }
     if (!connection) {
       FLEXI_TRY(connection, Connection::open(path_, Connection::Mode::read_only));
     }

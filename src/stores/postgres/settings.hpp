@@ -55,7 +55,10 @@ struct PostgresSettings {
     OpenDatabase open{.stop = [database] { return database->stop(); }};
     if (kept & kUsers) open.users = open_user_store(*database);
     if (kept & kUsers) open.keys = open_key_store(*database);
-    if (kept & kSentMails) open.ledger = open_ledger(*database), open.sent_mails = open_sent_mails(*database, parts.remember_mails);
+    if (kept & kSentMails) {
+      open.ledger = open_ledger(*database);
+      open.sent_mails = open_sent_mails(*database, parts.remember_mails);
+    }
     database->start();
     return open;
   }

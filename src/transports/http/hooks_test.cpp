@@ -100,7 +100,9 @@ TEST_F(HooksTest, MakesAMessageOfWhatCame) {
   Hooks hooks;
   ASSERT_TRUE(hooks.replace({{"orders", "github", file("github", kGithub.key + "\n")}}));
   auto headers = kGithub.headers;
-  headers["Content-Type"] = "text/plain", headers["X-GitHub-Delivery"] = "72d3162e", headers["X-GitHub-Event"] = "push";
+  headers["Content-Type"] = "text/plain";
+  headers["X-GitHub-Delivery"] = "72d3162e";
+  headers["X-GitHub-Event"] = "push";
   const auto call = hooks.read("orders", in(headers), kGithub.body, 0);
   ASSERT_TRUE(call) << call.error().message;
   EXPECT_EQ(call.value().request.id.str(), "72d3162e");

@@ -89,7 +89,17 @@ TEST_P(JournalConformance, RecordsKeepNullsTypesAndTimes) {
 
 TEST_P(JournalConformance, EndpointsKeepTheirStateAndCountsAddUp) {
   const core::EndpointIdentity identity{.name = "erp", .address = std::string("a\0b", 3), .host = "north"};
-  const core::SourceRow source{3, 1, identity, false, "orders", "in", "seed\n", "group", "\xff", 7};
+  const core::SourceRow source{
+      .id = 3,
+      .flow = 1,
+      .identity = identity,
+      .retired = false,
+      .first_action = "orders",
+      .first_display = "in",
+      .id_seed = "seed\n",
+      .reader = "group",
+      .checkpoint = "\xff",
+      .digest_ids_left = 7};
   ASSERT_TRUE(journal->commit({.flows = {{1, "orders", "first"}},
                                .sources = {source},
                                .cursors = {{2, 1, identity, false, "start"}},
@@ -110,7 +120,15 @@ TEST_P(JournalConformance, EndpointsKeepTheirStateAndCountsAddUp) {
 TEST_P(JournalConformance, HeldRowsArePagedByTimeUntilTheyAreReleased) {
   using State = core::HeldRow::State;
   core::Transaction transaction;
-  for (int i = 0; i < 5; ++i) transaction.held.push_back({0, 1, 2, std::to_string(i), i == 4 ? State::delayed : State::dead, at(1 + i / 2), i, "no", "entry"});
+  for (int i = 0; i < 5; ++i)
+    transaction.held.push_back({.flow = 1,
+                                .cursor = 2,
+                                .id = std::to_string(i),
+                                .state = i == 4 ? State::delayed : State::dead,
+                                .at = at(1 + i / 2),
+                                .attempts = i,
+                                .reason = "no",
+                                .entry = "entry"});
   ASSERT_TRUE(journal->commit(transaction));
   const auto newest = journal->list_held({.newest_first = true, .limit = 3}).value();
   ASSERT_EQ(newest.size(), 3u);
@@ -125,18 +143,29 @@ TEST_P(JournalConformance, HeldRowsArePagedByTimeUntilTheyAreReleased) {
 
 TEST_P(JournalConformance, BatchesAreScannedInBothDirectionsUntilTheyAreTrimmed) {
   const auto batch = std::make_shared<core::Batch>();
-  batch->add({}), batch->add({});
+  batch->add({});
+  batch->add({});
   core::Transaction transaction;
   for (int i = 0; i < 600; ++i)
-    transaction.batches.push_back({1, core::Offset(2 * i), core::Offset(2 * i + 2), {2}, at(i), "hop", std::ssize(batch->bytes()), batch});
+    transaction.batches.push_back({.flow = 1,
+                                   .first = core::Offset(2 * i),
+                                   .end = core::Offset(2 * i + 2),
+                                   .targets = {2},
+                                   .appended_at = at(i),
+                                   .hops = "hop",
+                                   .bytes = std::ssize(batch->bytes()),
+                                   .batch = batch});
   ASSERT_TRUE(journal->commit(transaction));
   const auto ends_of = [this](const core::Journal::Scan& range) {
     std::vector<core::Offset> firsts;
-    EXPECT_TRUE(journal->scan(range, [&firsts](auto& row) -> core::Result<bool> { return firsts.push_back(row.first), true; }));
+    EXPECT_TRUE(journal->scan(range, [&firsts](auto& row) -> core::Result<bool> {
+      firsts.push_back(row.first);
+      return true;
+    }));
     return std::tuple(firsts.size(), firsts.at(0), firsts.back());
   };
   EXPECT_EQ(ends_of({1, 3, 1197}), std::tuple(598u, 2u, 1196u));
-  EXPECT_EQ(ends_of({1, 0, 1200, at(1), at(599), true}), std::tuple(598u, 1196u, 2u));
+  EXPECT_EQ(ends_of({.flow = 1, .first = 0, .end = 1200, .since = at(1), .until = at(599), .newest_first = true}), std::tuple(598u, 1196u, 2u));
   ASSERT_TRUE(journal->commit({.trimmed = {{1, 0, 2}, {1, 2, 4}, {1, 6, 8}}}));
   const auto rest = journal->list_batches(1, 0, 2).value();
   EXPECT_EQ(std::pair(rest.at(0).first, rest.at(1).first), std::pair(core::Offset(4), core::Offset(8)));

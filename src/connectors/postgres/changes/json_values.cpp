@@ -108,7 +108,8 @@ std::vector<std::string> array_elements(std::string_view text) {
 void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer) {
   if (line.ends_with('\n')) line.remove_suffix(1);
   const bool has_escapes = line.find('\\') != line.npos;
-  cells.clear(), buffer.clear();
+  cells.clear();
+  buffer.clear();
   if (has_escapes) buffer.reserve(line.size());  // so that the views stay valid
   for (std::size_t begin = 0; begin <= line.size();) {
     auto text = line.substr(begin, line.find('\t', begin) - begin);

@@ -19,10 +19,16 @@ class StreamReader {
   explicit StreamReader(std::string_view bytes) : rest_(bytes) {}
 
   bool failed() const { return failed_; }
-  void fail() { failed_ = true, rest_ = {}; }
+  void fail() {
+    failed_ = true;
+    rest_ = {};
+  }
 
   std::string_view bytes(std::size_t count) {
-    if (count > rest_.size()) return fail(), rest_;
+    if (count > rest_.size()) {
+      fail();
+      return rest_;
+    }
     const auto taken = rest_.substr(0, count);
     rest_.remove_prefix(count);
     return taken;
@@ -56,7 +62,8 @@ void read_tuple(StreamReader& in, Tuple& tuple) {
 
 void read_row_change(StreamReader& in, StreamMessage& message) {
   message.relation = in.number<std::uint32_t>();
-  message.before.clear(), message.after.clear();
+  message.before.clear();
+  message.after.clear();
   auto tag = in.number<char>();
   message.is_before_whole = tag == 'O';
   if (tag == 'K' || tag == 'O') {

@@ -70,7 +70,10 @@ core::Result<ChangePosition> read_change_position(std::string_view checkpoint) {
   position.has_diverged = json.has("has_diverged");
   FLEXI_TRY(const auto partial, json.string("partial_snapshot"));
   FLEXI_TRY(const auto key, json.strings("last_key"));
-  if (partial && key) position.partial_snapshot = *partial, position.last_key = *key;
+  if (partial && key) {
+    position.partial_snapshot = *partial;
+    position.last_key = *key;
+  }
   return position;
 }
 

@@ -46,7 +46,8 @@ class TableSnapshot {
     if (!copied) return with_server_words(std::move(copied).error());
     position_.tables[table_.quoted()] = table_.oid;
     position_.versions[table_.quoted()] = table_.version;
-    position_.partial_snapshot.clear(), position_.last_key.clear();
+    position_.partial_snapshot.clear();
+    position_.last_key.clear();
     capture_.report_tables();
     capture_.intake.push(position_.str());
     return core::ok();

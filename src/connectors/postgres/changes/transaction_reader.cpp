@@ -240,8 +240,11 @@ Result<void> TransactionReader::add(const RowLayout* layout, RowEvent event) {
   if (event.ordinal == 0) event.ordinal = transaction_.ordinal += 2;
   if (!layout || must_restart() || capture_.intake.stopping() || (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal))
     return core::ok();
-  event.lsn = transaction_.lsn, event.transaction = transaction_.transaction, event.time = transaction_.time;
-  position.commit_lsn = event.lsn, position.ordinal = event.ordinal;
+  event.lsn = transaction_.lsn;
+  event.transaction = transaction_.transaction;
+  event.time = transaction_.time;
+  position.commit_lsn = event.lsn;
+  position.ordinal = event.ordinal;
   return writer_.add(*layout, event) ? core::ok() : push_();
 }
 

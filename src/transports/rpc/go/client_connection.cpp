@@ -102,8 +102,14 @@ GobReader::Step GoConnection::read_answer() {
   } else {
     ActionReply answer;
     step = read_message(reader_, answer);
-    reply = {std::string(answer.message), std::string(answer.data),   std::string(answer.next), std::string(answer.login_token), answer.duplicate, false,
-             std::string(answer.way),     std::string(answer.remarks)};
+    reply = {.message = std::string(answer.message),
+             .data = std::string(answer.data),
+             .next = std::string(answer.next),
+             .token = std::string(answer.login_token),
+             .duplicate = answer.duplicate,
+             .filtered = false,
+             .way = std::string(answer.way),
+             .remarks = std::string(answer.remarks)};
     reply.extra = extra_of(answer.extra);
   }
   if (step == GobReader::Step::need_more || step == GobReader::Step::malformed) return step;

@@ -209,7 +209,19 @@ TEST(Gob, WeWriteWhatGoWrites) {
 TEST(Gob, AllFieldsGoBothWays) {
   GobWriter writer;
   std::string out;
-  ActionCall call{"log", std::string_view("\0\xff", 2), "id", "stored", "amqp", "token", -5, "trace", "", "client", "key", 1'700'000'000'123'456, true};
+  ActionCall call{.action = "log",
+                  .payload = std::string_view("\0\xff", 2),
+                  .id = "id",
+                  .ack = "stored",
+                  .via = "amqp",
+                  .token = "token",
+                  .timeout_ms = -5,
+                  .trace = "trace",
+                  .hops = "",
+                  .client = "client",
+                  .process_key = "key",
+                  .accepted_at_micros = 1'700'000'000'123'456,
+                  .id_from_caller = true};
   writer.write(out, call);
   writer.write(out, ActionCall{});
   GobReader reader(1 << 20);

@@ -164,7 +164,15 @@ void GoServerConnection::finish(const Call& call, core::Result<core::Reply>& res
   if (call.takes == Takes::log) codec_->answer(stream_.output(), call.head, words);
   else
     codec_->answer(stream_.output(), call.head,
-                   ActionReply{words, reply.data, response_id(result, call.id), reply.way, reply.duplicate, reply.next, reply.token, reply.remarks, reply.extra});
+                   ActionReply{.message = words,
+                               .data = reply.data,
+                               .id = response_id(result, call.id),
+                               .way = reply.way,
+                               .duplicate = reply.duplicate,
+                               .next = reply.next,
+                               .login_token = reply.token,
+                               .remarks = reply.remarks,
+                               .extra = reply.extra});
   flush_soon();
 }
 
