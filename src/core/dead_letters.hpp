@@ -39,7 +39,7 @@ struct DeadLetterKey {
 inline Error ambiguous_dead_letter(const std::set<std::string>& actions) {
   std::string list;
   for (auto& action : actions) list.append(list.empty() ? "" : ", ").append(action);
-  return conflict("dead letters of several actions have this id: say which with action, one of " + list);
+  return conflict("dead letters of several actions have this id: set action to one of " + list);
 }
 
 /// A reason without its file and line, and without the values and numbers that differ from message to message. Letters are grouped by it.

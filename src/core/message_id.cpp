@@ -49,7 +49,7 @@ Result<MessageId> MessageId::parse(std::string_view text, std::string_view field
   if (text.empty()) return bad(" must not be empty");
   if (text.size() > kMaxBytes) return bad(" must be at most " + std::to_string(kMaxBytes) + " characters");
   if (!std::all_of(text.begin(), text.end(), [](unsigned char c) { return kInIds[c]; }))
-    return bad(" may hold printable ASCII characters only, without spaces, quotes and backslashes");
+    return bad(" may contain only printable ASCII characters, without spaces, quotes and backslashes");
   return MessageId(std::string(text));
 }
 

@@ -37,7 +37,7 @@ std::string join(const auto& all, auto text_of) {
 
 Via Via::add(std::string_view name, std::initializer_list<Scheme> schemes) {
   auto& names = known().names;
-  if (names.size() == kMost) throw std::length_error("no room for the way " + std::string(name));
+  if (names.size() == kMost) throw std::length_error("too many transports to register " + std::string(name));
   const Via via(static_cast<std::uint8_t>(names.size()));
   names.push_back(name);
   for (auto& scheme : schemes) known().schemes.push_back({scheme, via});

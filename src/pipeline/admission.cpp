@@ -131,7 +131,7 @@ Result<bool> Admission::set_aside_conflict(core::Entry entry, const std::string&
 
 Result<Admission::Verdict> Admission::admit(const CallerMessage& message) {
   const auto entry = core::Entry::decode(message.entry);
-  if (active_.empty()) return Verdict{core::unavailable("nothing takes messages of " + flow_.row().action + " any more")};
+  if (active_.empty()) return Verdict{core::unavailable("no destination accepts messages of " + flow_.row().action + " any more")};
   if (entry.expires_at != core::Timestamp{} && flow_.is_for_steps(active_))
     return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action + ": it has steps, use accepted")};
   if (entry.expires_at != core::Timestamp{} && active_.size() > 1)

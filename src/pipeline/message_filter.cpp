@@ -215,7 +215,7 @@ Result<std::vector<std::uint64_t>> parse_numbers(std::string_view cursor) {
     const auto [end, failure] = std::from_chars(part.data(), part.data() + part.size(), number);
     constexpr std::int64_t kLargest = std::numeric_limits<std::int64_t>::max() / 1000;  // some are microseconds
     if (failure != std::errc() || end != part.data() + part.size() || number < 0 || number > kLargest)
-      return core::invalid_argument("the cursor must be one that an earlier answer gave");
+      return core::invalid_argument("the cursor must come from an earlier response");
     numbers.push_back(static_cast<std::uint64_t>(number));
     cursor.remove_prefix(std::min(part.size() + 1, cursor.size()));
   }

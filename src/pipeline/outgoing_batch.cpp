@@ -112,7 +112,7 @@ Result<void> OutgoingBatch::deliver(std::string_view writer) {
   if (destination_->target && destination_->ordered->checkpoint() != checkpoint) return core::ok();
   if (destination_->ordered->takes_control_events()) return core::ok();  // a migration may take many deliveries
   if (std::none_of(records_.begin(), records_.end(), [](auto& record) { return record.finished(); }))
-    return core::unavailable(identity.display + " took no record");
+    return core::unavailable(identity.display + " accepted no message");
   return core::ok();
 }
 

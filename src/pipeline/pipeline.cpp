@@ -260,7 +260,7 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   std::shared_lock lock(impl_->mutex);
   if (const auto outage = impl_->supervisor ? impl_->supervisor->outage() : std::nullopt) return done(*outage);
   const auto running = impl_->configured.find(request.action);
-  if (running == impl_->configured.end()) return done(core::unavailable("nothing takes messages of " + request.action + " any more"));
+  if (running == impl_->configured.end()) return done(core::unavailable("no destination accepts messages of " + request.action + " any more"));
   const auto scope = request.id_from_caller ? running->second->flow.row().first_action : "";
   const auto now = impl_->environment.scheduler.now();
   const auto traceparent = context.trace.to_traceparent();

@@ -162,7 +162,7 @@ Result<ReplayProgress> Pipeline::replay_messages(MessageQuery query, const Repla
     range.first = cursor[0];
     range.end = std::min(range.end, cursor[1]);
   } else if (!cursor.empty()) {
-    return core::invalid_argument("the cursor must be one that an earlier answer gave");
+    return core::invalid_argument("the cursor must come from an earlier response");
   }
   const auto end = "." + std::to_string(range.end);
   ReplayProgress progress{.start = "0" + end};

@@ -108,7 +108,7 @@ namespace {
 
 Result<std::optional<core::Json>> shape_request(const Shape& shape, const core::Request& request, std::string hops) {
   auto* payload = request.payload.get_if<core::Json>();
-  if (!payload) return core::invalid_argument("only payloads of actions of a configuration's own have a shape");
+  if (!payload) return core::invalid_argument("shape applies only to custom actions");
   FLEXI_TRY(auto content, drivers::wire::content_of(*payload));
   std::deque<std::string> texts;
   const auto cells = drivers::wire::CellHop::take_from(hops);

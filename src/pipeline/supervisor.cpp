@@ -270,7 +270,7 @@ Result<void> Supervisor::refresh() {
 std::optional<core::Error> Supervisor::outage() const {
   const auto cause = membership_.outage();
   if (!cause && membership_.generation() == pipeline_.generation && has_joined_) return std::nullopt;
-  auto error = core::unavailable(cause ? cause->message : "the journal is being connected");
+  auto error = core::unavailable(cause ? cause->message : "still connecting to the journal");
   error.retry_after = std::chrono::seconds(1);
   return error;
 }

@@ -75,7 +75,7 @@ Result<void> Writer::publish(CallerMessage message) {
   const auto& limits = environment_.limits;
   const auto bytes = std::ssize(message.entry);
   const bool waits = core::Entry::decode(message.entry).expires_at != Timestamp{};
-  if (waits && std::ssize(flow_.waiters()) >= limits.max_waiters) return try_later("too many callers wait for the queue");
+  if (waits && std::ssize(flow_.waiters()) >= limits.max_waiters) return try_later("too many callers are waiting for the queue");
   {
     std::lock_guard lock(mutex_);
     if (stopped_) return core::unavailable("the service is stopping");

@@ -255,7 +255,7 @@ Result<Answer> read_answer(std::string_view json) {
   FLEXI_TRY(const auto about, JsonObject::parse(params.value_or("{}")));
   const auto& named = method.empty() ? message : about;
   FLEXI_TRY(const auto id, named.integer("id"));
-  if (!id || *id <= 0) return core::invalid_argument("a message of a server's must name a call");
+  if (!id || *id <= 0) return core::invalid_argument("a server's message must identify a call");
   Answer answer{.id = static_cast<std::uint64_t>(*id),
                 .kind = method == kEvent ? Answer::Kind::event
                         : method == kEnd ? Answer::Kind::end

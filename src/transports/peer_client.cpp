@@ -29,7 +29,7 @@ class ClientShard {
 
   core::awaitable<core::Result<core::Reply>> call(core::Request request, core::CallContext context) {
     if (stopping_) co_return core::unavailable("the client has stopped");
-    if (context.expired()) co_return core::deadline_exceeded("the request's time was over before it was sent");
+    if (context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
     start();
     if (auto checked = check(request); !checked) co_return checked.error();
     const Running running(*this);
@@ -41,7 +41,7 @@ class ClientShard {
       auto connected = co_await connection->ready();
       if (!connected && connected.error().kind != core::ErrorKind::unavailable) co_return connected.error();  // its caller left
       bool going_away = false;
-      if (connected && context.expired()) co_return core::deadline_exceeded("the request's time was over before it was sent");
+      if (connected && context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
       if (connected) {
         const auto allowed = context.remaining();
         auto reply = co_await connection->call(request, context, going_away);
@@ -94,7 +94,7 @@ class ClientShard {
 
   core::Result<void> check(const core::Request& request) const {
     if (static_cast<std::int64_t>(running_) >= options_.max_calls) {
-      auto error = core::overloaded("too many requests wait for the service");
+      auto error = core::overloaded("too many requests are waiting for the service");
       error.retry_after = std::chrono::seconds(1);
       return error;
     }

@@ -32,7 +32,7 @@ asio::awaitable<void> RunningCalls::run(std::uint64_t number, core::Handler& han
 
 core::Error RunningCalls::why(Cancelled cancelled, const core::Error& error) {
   auto told = cancelled == Cancelled::stopping ? core::unavailable("the server is stopping")
-              : cancelled == Cancelled::left   ? core::cancelled("the caller went away")
+              : cancelled == Cancelled::left   ? core::cancelled("the caller disconnected")
                                                : core::deadline_exceeded("the request was not answered in time");
   told.sent = core::Sent::maybe;
   told.way = error.way;

@@ -76,7 +76,7 @@ def test_a_webhook_batch_in_a_body_as_in_the_manual(make_api, serve, tmp_path):
 
 def test_a_200_without_an_outcome_stores_nothing(make_api, tmp_path):
     api = make_api(scripted(b"<html>", [], [STORED]))
-    assert "is not one of OpenSearch" in run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
+    assert "is not from OpenSearch" in run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
     first, *again = (request.body for request in api.requests if request.body)
     assert again == [first, first]
 

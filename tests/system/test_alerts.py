@@ -46,7 +46,7 @@ def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
             client.post("/handle", json={"action": "do", "ack": "accepted", "via": "amqp", "do": number})
         eventually(lambda: told.requests, "it is told")
         eventually(lambda: client.get("/system").json()["data"]["queue"]["dead_letters"] == 5, "all have failed")
-        assert texts(told)[0].startswith("a message of do failed for good: invalid_argument: no such customer (id ")
+        assert texts(told)[0].startswith("a message of do failed permanently: invalid_argument: no such customer (id ")
         listed = client.get("/system/alerts").json()["data"]
         assert [alert["text"] for alert in listed] == texts(told)
     assert len(told.requests) == 1
@@ -94,7 +94,7 @@ def test_everybody_can_be_tried(make_instance, told, make_smtp):
     assert lines[1] == "mailto:ops@example.com  taken"
     assert lines[2].startswith("http://127.0.0.1:1  ")
     assert "secret-path" not in tried.stdout
-    assert texts(told)[0] == "this is a try: alerts come here"
+    assert texts(told)[0] == "this is a test: alerts are sent here"
     assert set(texts(told)[1:]) <= {"http://127.0.0.1:1 can't be reached"}, "that may be known by now"
 
 
@@ -112,7 +112,7 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
             def another():
                 client.post("/handle", json={"action": "do", "ack": "accepted", "via": "amqp", "do": next(numbers)})
                 told.always = (400, json.dumps({"message": "never " + "x" * next(numbers)}).encode(), {})
-                return out.exists() and "failed for good" in out.read_text()
+                return out.exists() and "failed permanently" in out.read_text()
 
             eventually(another, "an alert comes", interval=0.5)
     finally:

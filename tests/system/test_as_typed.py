@@ -60,9 +60,9 @@ def test_a_payload_is_sent_however_it_was_saved(shared: Any, http: httpx.Client,
 
 def test_a_mistake_in_json_is_named_by_its_place(shared: Any, http: httpx.Client) -> None:
     refused = http.post("/handle", content=b'{"action": "log",\n "log": {"name": "a", }}', headers=JSON_HEADER)
-    assert "line 2, column 23: a comma before } is one too many" in envelope(refused, 400)["message"]
+    assert "line 2, column 23: a comma before } is not allowed" in envelope(refused, 400)["message"]
     sent = run_cli("send", "log", "--payload", "{'name': 1}", "--url", shared.url)
-    assert sent.returncode == 2 and "line 1, column 2: texts stand in \", not in '" in sent.stderr
+    assert sent.returncode == 2 and "line 1, column 2: strings must be quoted with \", not with '" in sent.stderr
 
 
 def test_a_time_on_the_command_line_may_have_its_unit(shared: Any, unique: str) -> None:

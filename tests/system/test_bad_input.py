@@ -507,7 +507,7 @@ def test_a_message_full_of_objects_ends_its_connection(shared):
 def test_an_unknown_parameter_is_named_with_those_that_are_known(http, path, known):
     refused = envelope(http.get(path, params={"limt": 3}), 400)["message"]
     assert '"limt"' in refused
-    assert ("known are" in refused and known in refused) if known else "there are none here" in refused
+    assert ("the parameters are" in refused and known in refused) if known else "this call has no parameters" in refused
 
 
 def test_what_is_known_passes(http):

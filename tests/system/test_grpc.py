@@ -126,13 +126,13 @@ def test_the_broker_takes_every_payload(stubs, caller):
 @pytest.mark.parametrize("fields, words", [
     ({}, "action is required"),
     ({"json": "{}"}, "action is required"),
-    ({"action": "log"}, "wants its payload"),
+    ({"action": "log"}, "requires a payload"),
     ({"action": "mail", "log": {"name": "n"}}, "action says mail, but the payload is for log"),
     ({"action": "echo", "json": "{"}, "valid JSON"),
-    ({"log": {"name": "a\0b"}}, "log.name must not hold a NUL character"),
+    ({"log": {"name": "a\0b"}}, "log.name must not contain a NUL character"),
     ({"action": "echo", "via": 99}, "via must be one of"),
     ({"action": "echo", "ack": 99}, "ack must be"),
-    ({"action": "echo", "id": "two words"}, "id may hold"),
+    ({"action": "echo", "id": "two words"}, "id may contain"),
 ])
 def test_what_is_wrong_with_a_request_is_said(stubs, caller, fields, words):
     error = refused(lambda: caller.broker.Handle(stubs.flexi.HandleRequest(**fields), timeout=10), "INVALID_ARGUMENT")

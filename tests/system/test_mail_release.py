@@ -41,7 +41,7 @@ def test_it_goes_to_whom_the_release_names(releasing, smtp):
         envelope(client.post(f"/mails/{id}/release", json={"to": "other@example.com"}), 200)
         assert smtp.taken()["rcpt_tos"] == ["other@example.com"]
         refused = envelope(client.post(f"/mails/{id}/release", json={"too": "other@example.com"}), 400)
-        assert "too" in refused["message"] and "known are" in refused["message"]
+        assert "too" in refused["message"] and "the parameters are" in refused["message"]
 
 
 @pytest.mark.parametrize("recipient, status, words", [("defer", 503, "try again later"), ("refuse", 400, "no such user here")])

@@ -11,7 +11,7 @@ import pytest
 from conftest import envelope, eventually
 from test_postgresql import CONTRACT, INDEX_READY, authentication, log_in, part, ready
 
-READ_ONLY = "the database takes no writes now: it is read only"
+READ_ONLY = "the database is currently read only"
 QUICK = {"FLEXI_POSTGRES_MAX_RECONNECT_DELAY": "500ms"}
 
 
@@ -110,7 +110,7 @@ def test_a_write_that_its_commit_refuses_is_refused(pg_database, make_instance):
     pg_database.run("CREATE TABLE orders (of_user integer REFERENCES users DEFERRABLE INITIALLY DEFERRED); INSERT INTO orders VALUES (1)")
     with ready(authentication(make_instance, pg_database.dsn).start()).client() as client:
         refused = envelope(client.delete("/users/1"), 400)
-        assert refused["message"] == "other data in the database refers to this, or what this refers to is not there"
+        assert refused["message"] == "the change violates a foreign key constraint"
         assert [user["id"] for user in client.get("/users").json()["data"]] == [1]
         pg_database.run("DELETE FROM orders")
         envelope(client.delete("/users/1"), 200)

@@ -352,5 +352,5 @@ def test_postfix_over_tls_and_what_is_said_where_port_and_mode_do_not_fit(make_p
             assert str(destination.taken().message["subject"]) == encryption
     with make_sending(relay, **secure, MAIL_ENCRYPTION="ssl").client() as client:
         message = envelope(send(client, "wrong", "you@example.com"), 503)["message"]
-        assert f"port {relay.port} speaks no TLS from the start" in message and "tls (STARTTLS) for 587" in message
+        assert f"port {relay.port} does not use implicit TLS" in message and "tls (STARTTLS) for 587" in message
     assert destination.all_taken() == []

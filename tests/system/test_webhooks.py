@@ -128,7 +128,7 @@ def test_an_address_that_is_not_public_can_be_refused(make_instance, tmp_path):
         with instance.client() as client:
             envelope(client.post("/handle", json={"action": "orders", "orders": 1}), 202)
             letter = eventually(lambda: client.get("/dlq").json()["data"], "it is a dead letter")[0]
-            assert "127.0.0.1 is none of the public internet" in json.dumps(letter)
+            assert "127.0.0.1 is not public" in json.dumps(letter)
     assert not received(got)
 
 

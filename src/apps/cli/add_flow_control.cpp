@@ -194,7 +194,7 @@ void add_flow_control(Commands& commands) {
 
   auto& options = commands.keep<TopOptions>();
   auto& top = commands.add(
-      commands.app, "top", "Watch the flows, those in trouble first; q quits", [&] { return run_top(commands.reached(), options); }, kAsk);
+      commands.app, "top", "Watch the flows, failing ones first; q quits", [&] { return run_top(commands.reached(), options); }, kAsk);
   top.add_flag("--once", options.once, "Print once, as when the output is not a terminal");
   top.add_option("--interval", options.interval_seconds, "Seconds between updates")->capture_default_str()->check(CLI::Range(0.1, 3600.0));
   commands.add_target(top);

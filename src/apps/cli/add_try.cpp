@@ -117,19 +117,19 @@ void add_try(Commands& commands) {
   auto& options = commands.keep(TryOptions{.input = {.limit = 0}});
   auto& input = options.input;
   auto& command = commands.add(
-      commands.app, "try", "Show what an action's steps and destinations make of messages, and deliver nothing", [&] { return try_action(commands, options); },
+      commands.app, "try", "Preview the output of an action's steps and destinations, without delivering it", [&] { return try_action(commands, options); },
       kOther);
   command.add_option("action", options.action, "A configured action")->required();
   auto* file = command.add_option("file", input.file, "One message, or several as the action's source has them; - (the default) is standard input");
   auto* live = command.add_flag("--live", input.is_live, "Peek at the action's sources instead")->excludes(file);
   auto* id = command.add_option("--id", options.id, "Take a message that a running server has retained instead")->excludes(file, live);
   command.add_flag("--whole", input.is_whole, "The file is one message, whatever it contains");
-  command.add_option("--limit", input.limit, "The most messages to read (default: 10; from a file with --expect or --json, 100000)");
+  command.add_option("--limit", input.limit, "Maximum number of messages to read (default: 10; from a file with --expect or --json, 100000)");
   command.add_option("--key", input.key, "The messages' key")->excludes(id);
   command.add_option("--header", input.headers, "One of their headers")->type_name("NAME=VALUE")->allow_extra_args(false)->excludes(id);
   command.add_option("--origin", input.origin, "A value of origin(), such as topic=house/kitchen")->type_name("NAME=VALUE")->allow_extra_args(false)->excludes(id);
   command.add_option("--step", options.steps, "Use these steps instead of the configured ones")->allow_extra_args(false);
-  auto* answer = command.add_option("--answer", options.answer, "What every `call` is answered with")->type_name("JSON");
+  auto* answer = command.add_option("--answer", options.answer, "The response to use for every `call`")->type_name("JSON");
   command.add_flag("--call", options.calls, "Really call the services instead")->excludes(answer, id);
   command.add_option("--to", options.destination, "Show only this destination");
   command.add_option("--expect", options.expect, "Fail unless the results are those in this file: one message on each line, or the output of --json")

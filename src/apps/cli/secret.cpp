@@ -56,7 +56,7 @@ core::Result<std::string> read_password(const std::string& prompt) {
 core::Result<std::string> read_new_password() {
   FLEXI_TRY(auto password, read_password("New password: "));
   if (!::isatty(STDIN_FILENO)) return password;
-  FLEXI_TRY(auto again, read_password("The same again: "));
+  FLEXI_TRY(auto again, read_password("Enter it again: "));
   if (again != password) return core::invalid_argument("the two passwords differ: nothing was changed");
   return password;
 }

@@ -73,7 +73,7 @@ std::string to_json(const Difference& difference, const std::vector<std::string>
 }
 
 core::Error refused(const runtime::Problems& problems) {
-  std::string text = "the settings are as they were: ";
+  std::string text = "the settings are unchanged: ";
   for (auto& problem : problems) text.append(&problem == &problems.front() ? "" : "; ").append(problem.path).append(": ").append(problem.message);
   return core::invalid_argument(std::move(text));
 }
@@ -102,8 +102,8 @@ core::awaitable<Result<Reply>> ReloadService::handle(core::Request request, core
 }
 
 core::awaitable<Result<Reply>> ReloadService::take() {
-  if (!load_) co_return core::unimplemented("these settings can't be read again");
-  if (busy_) co_return core::conflict("the settings are being read again already");
+  if (!load_) co_return core::unimplemented("these settings cannot be reloaded");
+  if (busy_) co_return core::conflict("a reload is already in progress");
   busy_ = true;
   auto loaded = load_();
   const auto files = loaded.settings.check_files();

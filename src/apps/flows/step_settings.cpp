@@ -49,7 +49,7 @@ bool check_chains(runtime::Problems& problems, const CustomActions& actions, con
     if (!actions.contains(next)) problems.push_back({name + ".to", "action:" + next + " is not a configured action"});
     else if (actions.at(next).to.empty()) problems.push_back({name + ".to", "action:" + next + " has no `to`: name its service's address here instead"});
     else if (downstream_actions(actions, next).contains(name))
-      problems.push_back({name + ".to", "action:" + next + " leads back to " + name + ", and messages would go round that cycle for ever"});
+      problems.push_back({name + ".to", "action:" + next + " leads back to " + name + ", and messages would loop forever"});
   }
   return has_chain;
 }

@@ -186,7 +186,7 @@ core::awaitable<Result<std::vector<std::string>>> Actions::replace(CustomActions
   auto queued = options;
   if (buffer_ == Buffer::journal) std::erase_if(queued, [](auto& entry) { return !entry.second.to.empty(); });
   if (const auto missing = queueing_->missing_queue(queued); !missing.empty())
-    co_return core::invalid_argument("actions." + missing + ": its queues in RabbitMQ are made at the start: restart the broker and the listener");
+    co_return core::invalid_argument("actions." + missing + ": its RabbitMQ queues are declared at start-up: restart the broker and the listener");
   FLEXI_CO_TRY(auto next, make(options, set_.get()));
   Result<std::vector<std::string>> notes = std::vector<std::string>();
   if (flows_) {

@@ -24,7 +24,7 @@ class OneWay final : public core::Handler {
   explicit OneWay(core::Handler& queue) : queue_(queue) {}
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     if (request.ack == core::Ack::stored)
-      return policies::refuse(core::invalid_argument("ack \"stored\" is not possible by amqp for " + request.action + ": its consumer answers nobody, use accepted"));
+      return policies::refuse(core::invalid_argument("ack \"stored\" is not possible by amqp for " + request.action + ": its consumer sends no response, use accepted"));
     return queue_.handle(std::move(request), std::move(context));
   }
 

@@ -20,7 +20,7 @@ Result<void> check(std::string_view action, const core::Payload& payload) {
 Result<GivenPayload> read_given_request(const core::DeadLetter& letter, std::string_view json) {
   FLEXI_TRY(auto body, drivers::wire::read_handle_body(json));
   const auto& action = body.request.action;
-  if (body.id) return core::invalid_argument("id must be left out: the letter keeps its own");
+  if (body.id) return core::invalid_argument("id must be omitted: a dead letter keeps its id");
   if (!letter.action.empty() && action != letter.action) return core::invalid_argument("action must stay " + letter.action);
   if (!core::may_wait(action) || core::is_administrative(action)) return core::invalid_argument("action " + action + " can't be replayed");
   FLEXI_TRY(check(action, body.request.payload));

@@ -32,7 +32,7 @@ TEST(LetterRulesTest, OfARequestTheWholeBodyIsGiven) {
   for (auto action : {"log", ""}) EXPECT_EQ(read_given_payload(letter_of(action, true), body).value().text, body) << "also where it had no action";
   EXPECT_EQ(refusal(letter_of("mail", true), body), "action must stay mail");
   EXPECT_NE(refusal(letter_of("log", true), R"({"name":"n","data":"d"})").find("action is required"), std::string::npos);
-  EXPECT_NE(refusal(letter_of("log", true), R"({"action":"log","id":"k","log":{"name":"n","data":"d"}})").find("id must be left out"), std::string::npos);
+  EXPECT_NE(refusal(letter_of("log", true), R"({"action":"log","id":"k","log":{"name":"n","data":"d"}})").find("id must be omitted"), std::string::npos);
   EXPECT_NE(refusal(letter_of("log", true), R"({"action":"log","log":{"name":"","data":"d"}})").find("name"), std::string::npos);
   for (auto secret : {R"({"action":"auth","auth":{"email":"a@b.c","password":"p"}})", R"({"action":"users.create"})"})
     EXPECT_NE(refusal(letter_of("", true), secret).find("can't be replayed"), std::string::npos);

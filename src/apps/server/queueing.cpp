@@ -22,7 +22,7 @@ core::awaitable<Result<Sights>> sights_of(queues::rabbitmq::AmqpTransport* rabbi
   if (!depths) co_return depths.error();
   Sights all;
   for (auto& depth : depths.value()) {
-    if (!depth.known) co_return core::unavailable("RabbitMQ's queue " + depth.queue + " has no leader: what waits there is not known");
+    if (!depth.known) co_return core::unavailable("RabbitMQ's queue " + depth.queue + " has no leader: its backlog is unknown");
     auto& sight = all[depth.action];
     (depth.role == Role::dead ? sight.dead : sight.ready) += depth.messages;
     sight.consumers += depth.consumers;

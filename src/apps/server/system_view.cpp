@@ -188,7 +188,7 @@ core::awaitable<Result<std::string>> SystemView::rabbitmq_json(core::CallContext
     }
     // A sum without them would say that there is less than there is.
     if (leaderless.empty()) json.field("depth", waiting).field("dead_letters", dead);
-    else json.field("because", "no leader, so nobody can say what waits there: " + leaderless);
+    else json.field("because", "no leader, so the backlog is unknown: " + leaderless);
     json.key("queues").begin_array();
     for (auto& queue : depths.value()) {
       if (!queue.exists || !queue.known) continue;

@@ -174,7 +174,7 @@ TEST_F(ExportFile, WhatIsNoneIsRefused) {
   put("{\"type\":\"export\",\"version\":1,\"what\":\"all\",\"from\":\"x\"}\n{\"type\":\"user\",\"id\":\"one\"}\n");
   EXPECT_NE(read().find("line 2: id"), std::string::npos) << read();
   put("{\"type\":\"export\",\"version\":1,\"what\":\"all\",\"from\":\"x\"}\n{\"type\":\"user\",}\n");
-  EXPECT_NE(read().find("line 2: it is not a JSON object: column 16: a comma before } is one too many"), std::string::npos) << read();
+  EXPECT_NE(read().find("line 2: it is not a JSON object: column 16: a comma before } is not allowed"), std::string::npos) << read();
 }
 
 TEST_F(ExportFile, ItGoesOnFromAnyByteAtWhichItWasCut) {

@@ -41,7 +41,8 @@ Result<void> SingleFile::recover() {
 
 Result<void> SingleFile::refuse_foreign(const FileVersions& versions) const {
   if (!versions.is_foreign()) return core::ok();
-  return core::invalid_argument(name_ + " exists, but is not as a copy left it, so rows can't be added to it: move it away, or name another file or a folder");
+  return core::invalid_argument(
+      name_ + " exists, but was not written by a copy or has changed since, so rows can't be added to it: move it away, or name another file or a folder");
 }
 
 Result<void> SingleFile::add_stored(const formats::FileRecord& record) {

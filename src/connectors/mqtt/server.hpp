@@ -16,7 +16,7 @@ struct CommonOptions {
   drivers::EndpointTls tls{};
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("version", version, "Of the protocol; 3.1.1 has neither headers nor content types", {.one_of = "5, 3.1.1"});
+    v.field("version", version, "The protocol version; 3.1.1 has neither headers nor content types", {.one_of = "5, 3.1.1"});
     v.field("client_id", client_id, "The MQTT client identifier; no other client of the server may have it");
     tls.describe(v);
   }

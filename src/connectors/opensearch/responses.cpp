@@ -18,7 +18,7 @@ namespace {
 using Element = simdjson::simdjson_result<simdjson::dom::element>;
 
 core::Error unexpected_response() {
-  auto error = core::unavailable("the response is not one of OpenSearch or Elasticsearch: check the port, and the option prefix");
+  auto error = core::unavailable("the response is not from OpenSearch or Elasticsearch: check the port, and the option prefix");
   error.sent = core::Sent::maybe;
   return error;
 }

@@ -19,7 +19,7 @@ struct Options {
   drivers::tcp::ListenOptions listen{};
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("token", exchange.token, "Senders must show it as Authorization: Bearer; write ${NAME} to take it from the environment");
+    v.field("token", exchange.token, "The token that senders must present as Authorization: Bearer; write ${NAME} to take it from the environment");
     v.field("format", exchange.format, "json: a message is an object with a log record's parts; text: it is only the body", {.one_of = "json, text"});
     v.field("max_body_bytes", exchange.max_body_bytes, "The largest request, also after decompression", {.least = 1024, .most = 64 << 20});
     listen.describe(v);

@@ -220,7 +220,7 @@ core::awaitable<void> Connection::read() {
       const auto step = next_frame(rest, frame_max_, frame);
       if (step == FrameStep::need_more) break;
       if (step == FrameStep::malformed) {
-        fail(core::unavailable("what answers is not RabbitMQ", endpoint_.authority() + ": no AMQP 0-9-1 frame"));
+        fail(core::unavailable("the server is not RabbitMQ", endpoint_.authority() + ": no AMQP 0-9-1 frame"));
         break;
       }
       take(frame);
@@ -273,7 +273,7 @@ core::awaitable<void> Connection::beat() {
     if (over_) break;
     silent = std::exchange(heard_, false) || reading_paused_ ? 0 : silent + 1;
     if (silent >= 4) fail(core::unavailable("RabbitMQ does not answer", endpoint_.authority() + ": no heartbeat"));
-    if (waits_in_vain()) fail(core::unavailable("RabbitMQ does not answer", endpoint_.authority() + ": it lives, and leaves a question unanswered"));
+    if (waits_in_vain()) fail(core::unavailable("RabbitMQ does not answer", endpoint_.authority() + ": the connection is alive, but a command timed out"));
     // While a write hangs RabbitMQ hears no heartbeat either way; one more must not be put behind it again and again.
     if (!std::exchange(said_, false) && buffered() == 0 && !over_) {
       append_heartbeat(out_);

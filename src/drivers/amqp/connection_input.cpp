@@ -53,7 +53,8 @@ Result<void> Connection::check_server(const amqp_table_t& properties) {
   auto first = std::from_chars(version_.data(), end, major);
   if (first.ec == std::errc() && first.ptr != end) std::from_chars(first.ptr + 1, end, minor);
   if (product == "RabbitMQ" && (major > kLeastMajor || (major == kLeastMajor && minor >= kLeastMinor))) return core::ok();
-  return core::unavailable("RabbitMQ 3.10 or later is needed, there is " + (product.empty() ? "something else" : std::string(product)) + " " + version_);
+  return core::unavailable("RabbitMQ 3.10 or later is required, but the server is " + (product.empty() ? "something else" : std::string(product)) + " " +
+                           version_);
 }
 
 void Connection::take(const Frame& frame) {
@@ -66,13 +67,13 @@ void Connection::take(const Frame& frame) {
   auto& message = channel.delivery.message;
   if (frame.type == AMQP_FRAME_HEADER) {
     auto header = decode_content_header(pool_, frame.payload);
-    if (!header) return fail(core::unavailable("what answers is not RabbitMQ", header.error().message));
+    if (!header) return fail(core::unavailable("the server is not RabbitMQ", header.error().message));
     message = std::move(header).value();
     if (channel.user && channel.user->needs_encoded_properties()) message.encoded_properties = frame.payload;
     channel.missing = message.body_bytes;
     channel.has_header = true;
   } else if (channel.has_header) {
-    if (frame.payload.size() > channel.missing) return fail(core::unavailable("what answers is not RabbitMQ", "a body is longer than announced"));
+    if (frame.payload.size() > channel.missing) return fail(core::unavailable("the server is not RabbitMQ", "a body is longer than announced"));
     channel.missing -= frame.payload.size();
     // One byte more than is allowed shows that it is too long; the rest is not kept.
     const auto limit = static_cast<std::size_t>(options_.max_body_bytes);
@@ -103,7 +104,7 @@ void Connection::answer(Channel& channel, const Result<MethodReply>& reply) {
 void Connection::take_method(Channel& channel, std::uint16_t number, std::string_view payload) {
   amqp_method_number_t method = 0;
   auto decoded = decode_method(pool_, payload, method);
-  if (!decoded) return fail(core::unavailable("what answers is not RabbitMQ", decoded.error().message));
+  if (!decoded) return fail(core::unavailable("the server is not RabbitMQ", decoded.error().message));
   if (number == 0) return take_connection_method(method, decoded.value());
   switch (method) {
     case AMQP_BASIC_DELIVER_METHOD: {

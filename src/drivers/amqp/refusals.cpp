@@ -18,7 +18,7 @@ std::optional<std::size_t> max_message_size_of(const MethodReply& refusal) {
 }
 
 core::Error larger_than(std::size_t max_message_size) {
-  return core::invalid_argument("RabbitMQ takes messages of at most " + std::to_string(max_message_size) +
+  return core::invalid_argument("RabbitMQ accepts messages of at most " + std::to_string(max_message_size) +
                                 " bytes here: send less, or raise its max_message_size");
 }
 

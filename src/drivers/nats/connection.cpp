@@ -69,18 +69,18 @@ Result<void> Connection::flush(std::chrono::milliseconds patience) const {
   if (status != NATS_OK) return error_of(status);
   const char* refusal = nullptr;
   if (natsConnection_GetLastError(client(), &refusal) != NATS_NOT_PERMITTED) return core::ok();
-  return core::permission_denied(server_->name + " does not let this login do that: " + refusal);
+  return core::permission_denied(server_->name + " denies this login permission: " + refusal);
 }
 
 core::Error Connection::error_of(natsStatus status) const {
   const char* refusal = nullptr;
   if (client_ && natsConnection_GetLastError(client(), &refusal) == NATS_NOT_PERMITTED)
-    return core::permission_denied(server_->name + " does not let this login do that: " + refusal);
+    return core::permission_denied(server_->name + " denies this login permission: " + refusal);
   const auto because = last_error(status);
   switch (status) {
     case NATS_CONNECTION_AUTH_FAILED: return core::permission_denied(server_->name + " refuses the login: " + because);
-    case NATS_MAX_PAYLOAD: return core::invalid_argument(server_->name + " takes no message as large as this: " + because);
-    case NATS_NO_SERVER_SUPPORT: return core::invalid_argument(server_->name + " takes no headers: " + because);
+    case NATS_MAX_PAYLOAD: return core::invalid_argument(server_->name + " does not accept a message of this size: " + because);
+    case NATS_NO_SERVER_SUPPORT: return core::invalid_argument(server_->name + " does not support headers: " + because);
     case NATS_NO_SERVER: return core::unavailable(server_->name + " can't be reached: " + because);
     default: return core::unavailable(server_->name + ": " + because);
   }

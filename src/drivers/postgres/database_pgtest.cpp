@@ -234,7 +234,7 @@ TEST_F(PostgresDatabase, AWrongPasswordIsSaidInWordsAndNotTriedHot) {
   options.dsn += " password=wrong";
   options.max_reconnect_delay = 5s;
   fixture->open(options);
-  ASSERT_TRUE(fixture->becomes("the database refuses the login: look at user and password of postgres.dsn"));
+  ASSERT_TRUE(fixture->becomes("the database refuses the login: check the user and password in postgres.dsn"));
   auto refused = read(kEcho, {text("x")});
   EXPECT_EQ(refused.error().kind, ErrorKind::unavailable);
   EXPECT_EQ(refused.error().detail.find("wrong"), std::string::npos);

@@ -24,22 +24,22 @@ core::Error to_error(std::string_view state, std::string_view words) {
   if (kind == "08" || state == "57P01" || state == "57P02") return later("the connection to the database was lost", detail);
   if (state == "57P03") return later("the database is starting or stopping", detail);
   if (state == "57014") return core::deadline_exceeded("the database did not answer in time", detail);
-  if (kind == "28") return later("the database refuses the login: look at user and password of postgres.dsn", detail);
+  if (kind == "28") return later("the database refuses the login: check the user and password in postgres.dsn", detail);
   if (state == "3D000") return later("the database that postgres.dsn names does not exist", detail);
   if (state == "53300") return later("the database has too many connections", detail);
   if (state == "53100") return later("the database's disk is full", detail);
-  if (kind == "53" || kind == "57" || kind == "58") return later("the database can't do it now", detail);
+  if (kind == "53" || kind == "57" || kind == "58") return later("the database is temporarily unavailable", detail);
   if (state == "55P03" || kind == "40") return later("the database is busy, try again", detail);
-  if (is_read_only(state)) return later("the database takes no writes now: it is read only", detail);
+  if (is_read_only(state)) return later("the database is currently read only", detail);
   if (state == "42501") return later("the database refuses: its role lacks a privilege, which its owner must grant", detail);
   if (is_missing_object(state)) return later("the database lacks a table or a column", detail);
   if (is_stale_statement(state)) return later("the database was changed, try again", detail);
-  if (state == "23505" || state == "23P01") return core::conflict("this is there already", detail);
+  if (state == "23505" || state == "23P01") return core::conflict("the row already exists", detail);
   if (state == "22001") return core::invalid_argument("a text is too long for the database", detail);
   if (state == "22021" || state == "22P05") return core::invalid_argument("text must be UTF-8 without NUL", detail);
   if (kind == "22") return core::invalid_argument("a value is out of the database's range", detail);
-  if (state == "23503") return core::invalid_argument("other data in the database refers to this, or what this refers to is not there", detail);
-  if (kind == "23" || kind == "44") return core::invalid_argument("a value breaks a rule of the database", detail);
+  if (state == "23503") return core::invalid_argument("the change violates a foreign key constraint", detail);
+  if (kind == "23" || kind == "44") return core::invalid_argument("a value violates a database constraint", detail);
   return core::internal("internal error", detail);
 }
 

@@ -38,7 +38,7 @@ Database::Impl::Impl(PostgresOptions options, asio::any_io_executor home, runtim
     : options_(std::move(options)), seeks_primary_(leaves_choice(options_.dsn)), home_(home), log_(log), on_health_(std::move(on_health)),
       connections_(metrics.gauge("flexi_postgres_connections", "Connections to PostgreSQL that are open")),
       failures_(metrics.counter("flexi_postgres_connect_failures_total", "Attempts to connect to PostgreSQL that failed")),
-      refusals_(metrics.counter("flexi_postgres_refused_total", "Calls refused because too many were under way")),
+      refusals_(metrics.counter("flexi_postgres_refused_total", "Calls refused because too many were in flight")),
       scope_(home, "postgres", log), busy_(home, Clock::time_point::max()), recheck_(home, Clock::time_point::max()) {
   const auto writing = static_cast<std::size_t>(options_.connections / 2);
   const auto reading = static_cast<std::size_t>(options_.connections) - writing;
@@ -158,7 +158,7 @@ void Database::Impl::Slot::on_ended(Call& call) {
   if (call.missing_object) impl.recheck_.cancel();
   if (!call.write || !call.read_only || !impl.seeks_primary_) return;
   for (auto& each : lane.slots)
-    if (each->session) each->session->retire(to_error("25006", "the server takes no writes any more"));
+    if (each->session) each->session->retire(to_error("25006", "the server no longer accepts writes"));
   for (auto& reading : impl.reads_.slots) reading->on_stopgap = true;
 }
 
@@ -226,7 +226,7 @@ void Database::Impl::on_open_failed(Slot& slot, const ConnectFailure& failure) {
   for (auto& other : slot.lane.slots)
     if (other->session) return;
   if (!slot.lane.down || slot.lane.no_primary != failure.no_primary)
-    log_.warning(failure.no_primary ? "PostgreSQL takes no writes" : "PostgreSQL can't be reached",
+    log_.warning(failure.no_primary ? "PostgreSQL is not accepting writes" : "PostgreSQL can't be reached",
                  {{"for", slot.lane.name}, {"error", why.message}, {"detail", why.detail}});
   slot.lane.down = why;
   slot.lane.no_primary = failure.no_primary;
@@ -321,7 +321,7 @@ std::optional<core::Error> Database::Impl::unusable() const {
   const bool reads_only = writes_.no_primary && !writes_.ever_connected;
   for (auto* lane : {&reads_, &writes_})
     if (lane->down && !(lane == &writes_ && reads_only)) return lane->down;
-  if (!schemas_ready_ || !reads_.ever_connected || !(writes_.ever_connected || reads_only)) return core::unavailable("the database is being connected");
+  if (!schemas_ready_ || !reads_.ever_connected || !(writes_.ever_connected || reads_only)) return core::unavailable("still connecting to the database");
   return std::nullopt;
 }
 
@@ -388,7 +388,7 @@ void Database::Impl::watch_over(Lane& lane, Clock::time_point now) {
     leave_stopgap(*slot, now);
     const auto silence = slot->session->silence();
     if (silence > options_.statement_timeout + kGrace)
-      slot->session->break_off(to_error("08006", "no word for " + std::to_string(std::chrono::duration_cast<milliseconds>(silence).count()) + " ms"));
+      slot->session->break_off(to_error("08006", "no response for " + std::to_string(std::chrono::duration_cast<milliseconds>(silence).count()) + " ms"));
     else if (silence > kAbandoned && (&lane == &reads_ ? slot->session->is_held_up() : !slot->session->is_wanted_by_anyone()))
       // A write behind another might yet be done by the old connection's process: only reads may go to a new one.
       slot->session->break_off(to_error("08006", kHeldUp));

@@ -96,7 +96,7 @@ core::awaitable<Result<void>> apply_lacking(PlainConnection& connection, const s
 /// What a stranger may read on /readyz is the same for every reason; the log has PostgreSQL's words.
 core::Error in_words(core::Error error) {
   if (error.kind == core::ErrorKind::unavailable) return error;
-  return core::unavailable("the database's tables can't be made or used: see the log", error.message + ": " + error.detail);
+  return core::unavailable("the database's tables cannot be created or used: see the log", error.message + ": " + error.detail);
 }
 
 struct IndexState {

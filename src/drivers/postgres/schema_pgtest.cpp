@@ -53,7 +53,7 @@ TEST_F(PostgresSchema, StepsAreAppliedOnceInOrderAndRecorded) {
 TEST_F(PostgresSchema, AStepThatFailsLeavesNothingAndIsTriedAgain) {
   run("CREATE TABLE public.in_the_way(n integer)");
   fixture->open(fixture->options(), {things({{3, "INSERT INTO public.things VALUES (2, 'second'); CREATE TABLE public.in_the_way(n integer)"}})});
-  ASSERT_TRUE(fixture->becomes("the database's tables can't be made or used: see the log"));
+  ASSERT_TRUE(fixture->becomes("the database's tables cannot be created or used: see the log"));
   EXPECT_EQ(run("SELECT count(*) FROM public.things"), "1");
   EXPECT_EQ(fixture->wait(fixture->database().read({&kCountTables}, {})).error().kind, core::ErrorKind::unavailable);
   run("DROP TABLE public.in_the_way");

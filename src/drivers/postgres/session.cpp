@@ -159,7 +159,7 @@ void Session::take_results() {
     expected_.pop_front();
     finish_batch();
     if (retired_ && in_flight_ == 0) over(*retired_);
-    if (stale_) over(to_error("26000", "what was prepared has changed"));
+    if (stale_) over(to_error("26000", "a prepared statement has changed"));
   }
 }
 

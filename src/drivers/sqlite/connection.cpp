@@ -161,7 +161,7 @@ core::Error Connection::error(int code, std::string_view doing) {
     case SQLITE_NOTADB:
     case SQLITE_CORRUPT: {
       const char* file = sqlite3_db_filename(db_, "main");
-      auto error = core::unavailable("the database is damaged, or is none: a backup must be restored",
+      auto error = core::unavailable("the database is damaged, or the file is not a database: a backup must be restored",
                                      std::string(file ? file : "") + ": " + detail + "; stop the server, move the file away, then: flexiconnect restore BACKUP --data-dir FOLDER");
       storage_failure_ = error;
       return error;

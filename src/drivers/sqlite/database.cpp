@@ -126,7 +126,7 @@ core::Result<void> Database::Impl::run_jobs(std::vector<std::unique_ptr<WriteJob
   // A commit record that could not be synced, or read back, may lie on the disk all the same and count after a crash.
   // "Full" and "locked" come before it is written.
   if (code != SQLITE_FULL && code != SQLITE_BUSY) {
-    error.message = "the storage is failing: it may have been stored or not";
+    error.message = "the storage is failing: it may or may not have been stored";
     error.sent = core::Sent::maybe;
   }
   return error;

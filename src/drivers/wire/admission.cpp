@@ -200,7 +200,7 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   out.context.from_this_machine = claims.from == From::here;
   out.context.preauthorized = is_ours && claims.peer_id.data();
   out.context.deadline = deadline_of(claims, house, now);
-  if (out.context.deadline <= now.steady) return core::deadline_exceeded("the request's time was over before it was handled");
+  if (out.context.deadline <= now.steady) return core::deadline_exceeded("the request's deadline passed before it was handled");
   return out;
 }
 
@@ -208,14 +208,15 @@ Result<void> check_administrator(const Claims& claims, const House& house) {
   if (is_secret(claims.bearer, house.admin_token)) return core::ok();
   if (claims.bearer.data()) {
     if (claims.from == From::queue && may_be_credential(claims.bearer))
-      return core::permission_denied("administration by a queue wants the administrator's own token");
+      return core::permission_denied("administration through a queue requires the administrator's own token");
     return core::unauthenticated("the administrator's token is wrong");
   }
   if (claims.from == From::here && !house.token_always) return core::ok();
   if (house.admin_token.empty() && house.token_always)
     return core::unauthenticated("in production, administration requires a token: set admin_token_file on the server");
-  if (house.admin_token.empty()) return core::permission_denied("administration from another machine wants a token: set FLEXI_ADMIN_TOKEN_FILE on the server");
-  return core::unauthenticated(std::string("administration wants ").append(claims.names.token));
+  if (house.admin_token.empty())
+    return core::permission_denied("administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE on the server");
+  return core::unauthenticated(std::string("administration requires ").append(claims.names.token));
 }
 
 std::string id_of_refused(const Claims& claims, const House& house) {

@@ -51,7 +51,7 @@ TEST(Admission, WhoCalls) {
             {"a user in a queue", {.names = kNames, .from = From::queue, .action = "resize", .bearer = kLogin}, "to be asked"},
             {"nearly a user", {.names = kNames, .action = "log", .bearer = "eyJ.x.y.z"}, ""},
             {"administration from here", {.names = kNames, .from = From::here, .action = "logs.list"}, "admin"},
-            {"administration from elsewhere", {.names = kNames, .action = "logs.list"}, "unauthenticated: administration wants a token"},
+            {"administration from elsewhere", {.names = kNames, .action = "logs.list"}, "unauthenticated: administration requires a token"},
             {"administration from elsewhere, token", {.names = kNames, .action = "logs.list", .bearer = "token"}, "admin"},
             {"administration with a wrong token",
              {.names = kNames, .from = From::here, .action = "logs.list", .bearer = "tokem"},
@@ -63,11 +63,11 @@ TEST(Admission, WhoCalls) {
              {.names = kNames, .from = From::here, .action = "logs.list", .bearer = ""},
              "unauthenticated: the administrator's token is wrong"},
             {"administration by a user", {.names = kNames, .from = From::here, .action = "users.list", .bearer = kLogin}, "to be asked"},
-            {"administration by a queue", {.names = kNames, .from = From::queue, .action = "users.list"}, "unauthenticated: administration wants a token"},
+            {"administration by a queue", {.names = kNames, .from = From::queue, .action = "users.list"}, "unauthenticated: administration requires a token"},
             {"administration by a queue, token", {.names = kNames, .from = From::queue, .action = "users.list", .bearer = "token"}, "admin"},
             {"administration by a user in a queue",
              {.names = kNames, .from = From::queue, .action = "users.list", .bearer = kLogin},
-             "permission_denied: administration by a queue"},
+             "permission_denied: administration through a queue"},
         },
         tell_caller);
 }
@@ -77,11 +77,11 @@ TEST(Admission, WhoCallsUnderOtherRules) {
   const Claims user{.names = kNames, .from = From::here, .action = "logs.list", .bearer = kLogin}, empty{.names = kNames, .action = "logs.list", .bearer = ""};
   check({.way = Via::http},
         {{"no token, here", here, "admin"},
-         {"no token, elsewhere", elsewhere, "permission_denied: administration from another machine wants a token: set FLEXI_ADMIN_TOKEN_FILE"},
+         {"no token, elsewhere", elsewhere, "permission_denied: administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE"},
          {"no token is nobody's", empty, "unauthenticated"}},
         tell_caller);
-  check({.way = Via::http, .admin_token = "token", .token_always = true}, {{"a token is always wanted", here, "unauthenticated: administration wants a token"}},
-        tell_caller);
+  check({.way = Via::http, .admin_token = "token", .token_always = true},
+        {{"a token is always wanted", here, "unauthenticated: administration requires a token"}}, tell_caller);
   check(kAlone, {{"nobody asks whose a login's token is", user, "unauthenticated: the administrator's token is wrong"}}, tell_caller);
 }
 
@@ -117,7 +117,7 @@ TEST(Admission, UnderWhichId) {
             {"two keys", {.names = kNames, .key = "k", .own_key = "l"}, "invalid_argument: Key and the body's id differ: give one"},
             {"an administrator's key", {.names = kNames, .bearer = "token", .key = "k"}, "~admin~k, a key"},
             {"a key that looks so", {.names = kNames, .key = "~admin~k"}, "invalid_argument: Key must not begin with '~'"},
-            {"a key that is none", {.names = kNames, .key = "a b"}, "invalid_argument: Key may hold"},
+            {"a key that is none", {.names = kNames, .key = "a b"}, "invalid_argument: Key may contain"},
             {"an empty key", {.names = kNames, .own_key = ""}, "invalid_argument: id must not be empty"},
             {"a peer's id is nothing to the broker", {.names = kNames, .peer_id = "p"}, "new"},
             {"a peer's id", {.names = kNames, .door = Door::services, .peer_id = "p"}, "p"},
@@ -222,7 +222,7 @@ TEST(Admission, HowLongItMayTake) {
   const auto tell = [](const Admitted& admitted) {
     return admitted.context.has_deadline() ? std::to_string((admitted.context.deadline - kNow.steady) / 1s) + " s" : "for ever";
   };
-  constexpr const char* kOver = "deadline_exceeded: the request's time was over before it was handled";
+  constexpr const char* kOver = "deadline_exceeded: the request's deadline passed before it was handled";
   check(kBroker,
         {{"nothing is said", {.names = kNames}, "10 s"},
          {"a time", {.names = kNames, .timeout = 20s}, "20 s"},

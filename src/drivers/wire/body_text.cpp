@@ -57,11 +57,11 @@ core::Result<std::string> charset_of(std::string_view body, std::string_view con
   // Many programs declare ISO-8859-1 whatever they send, and what is written in it is next to never valid UTF-8.
   if (declared.empty() || simdjson::validate_utf8(body)) return std::string();
   if (runtime::is_one_byte_charset(declared)) return declared;
-  return core::invalid_argument("the body's encoding is not known here (" + declared + "): send UTF-8, plain or packed by gzip or deflate");
+  return core::invalid_argument("the body's encoding is not supported (" + declared + "): send UTF-8, uncompressed or compressed with gzip or deflate");
 }
 
 core::Error too_large(std::size_t max_bytes) {
-  return core::invalid_argument("the body must be at most " + std::to_string(max_bytes) + " bytes, when it is unpacked, too");
+  return core::invalid_argument("the body must be at most " + std::to_string(max_bytes) + " bytes after decompression");
 }
 
 /// gzip's first bytes, or zlib's, with which no JSON begins. Source: RFC 1952 section 2.3.1, RFC 1950 section 2.2
@@ -78,7 +78,7 @@ core::Result<std::string_view> body_text(std::string_view body, std::string_view
   if (is_packed(body)) {
     auto unpacked = runtime::gunzip(body, max_bytes);
     if (!unpacked && unpacked.error().kind == core::ErrorKind::overloaded) return too_large(max_bytes);
-    if (!unpacked) return core::invalid_argument("the body is packed, but damaged");
+    if (!unpacked) return core::invalid_argument("the compressed body is damaged");
     buffer = std::move(unpacked).value();
     body = buffer;
   }

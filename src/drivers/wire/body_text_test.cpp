@@ -61,8 +61,8 @@ TEST(BodyText, ADeclaredCharsetHolds) {
 }
 
 TEST(BodyText, WhatIsNotKnownIsNamed) {
-  EXPECT_THAT(read("\x0b\x02\x80\xff", "", "br"), HasSubstr("not known here (br)"));
-  EXPECT_THAT(read("\"\xe4\"", "text/plain; charset=us-ascii"), HasSubstr("not known here (us-ascii)"));
+  EXPECT_THAT(read("\x0b\x02\x80\xff", "", "br"), HasSubstr("not supported (br)"));
+  EXPECT_THAT(read("\"\xe4\"", "text/plain; charset=us-ascii"), HasSubstr("not supported (us-ascii)"));
   EXPECT_EQ(read("\"\xe4\""), "\"\xe4\"") << "what claims nothing is judged as JSON";
 }
 

@@ -163,10 +163,10 @@ Result<Content> content_of(const core::Json& payload) {
       if (!bytes) return bad_member(name, " must be base64");
       content.bytes = std::move(*bytes);
     } else {
-      return bad_member(name, " is not known: there are key, type, headers, and one of json, text, base64");
+      return bad_member(name, " is unknown: the fields are key, type, headers, and one of json, text, base64");
     }
   }
-  if (bodies != 1) return core::invalid_argument("$message wants exactly one of json, text and base64");
+  if (bodies != 1) return core::invalid_argument("$message requires exactly one of json, text and base64");
   FLEXI_TRY(check_headers(content));
   return content;
 }

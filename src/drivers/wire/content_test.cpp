@@ -36,11 +36,11 @@ TEST(Content, ComesBackWhole) {
 
 TEST(Content, WhatIsWrongIsNamed) {
   const std::pair<const char*, const char*> table[] = {
-      {R"({"$message":{}})", "$message wants exactly one of json, text and base64"},
-      {R"({"$message":{"text":"a","json":1}})", "$message wants exactly one of json, text and base64"},
+      {R"({"$message":{}})", "$message requires exactly one of json, text and base64"},
+      {R"({"$message":{"text":"a","json":1}})", "$message requires exactly one of json, text and base64"},
       {R"({"$message":{"base64":"§"}})", "$message.base64 must be base64"},
       {R"({"$message":{"text":"a","headers":{"a":1}}})", "$message.headers.a must be a string, or {\"base64\":\"…\"}"},
-      {R"({"$message":{"text":"a","kee":1}})", "$message.kee is not known: there are key, type, headers, and one of json, text, base64"}};
+      {R"({"$message":{"text":"a","kee":1}})", "$message.kee is unknown: the fields are key, type, headers, and one of json, text, base64"}};
   for (auto& [text, message] : table) {
     auto read = content_of({text});
     ASSERT_FALSE(read) << text;

@@ -80,7 +80,7 @@ core::Result<void> read_texts(dom::object object, std::string_view prefix, std::
       std::string_view text;
       const bool is_text = !element.get(text);
       if (!is_text && !field.of_any_kind) return wrong(field, " must be a string");
-      if (text.find('\0') != text.npos) return wrong(field, " must not hold a NUL character");
+      if (text.find('\0') != text.npos) return wrong(field, " must not contain a NUL character");
       *field.value = is_text ? std::string(text) : written(prefix, field.name);
       field.found = true;
       break;
@@ -174,7 +174,7 @@ core::Result<void> read_attachments(dom::element element, std::string_view prefi
 /// @param values as it was parsed last, `json` its text
 core::Result<std::string> read_template_data(dom::element values, std::string_view json, std::string_view prefix) {
   if (!values.is_object()) return wrong_field(prefix, "data", " must be an object with the template's values");
-  if (state.has_large_number) return wrong_field(prefix, "data", " must not hold a number of more than 64 bits: write it as a text");
+  if (state.has_large_number) return wrong_field(prefix, "data", " must not contain a number of more than 64 bits: write it as a string");
   return runtime::compact_json(json);
 }
 
@@ -199,7 +199,7 @@ core::Result<void> read_mail_extras(dom::object object, std::string_view prefix,
       } else {
         FLEXI_TRY(mail.*extra.text, read_addresses(element, prefix, key));
       }
-      if ((mail.*extra.text).find('\0') != std::string::npos) return wrong_field(prefix, key, " must not hold a NUL character");
+      if ((mail.*extra.text).find('\0') != std::string::npos) return wrong_field(prefix, key, " must not contain a NUL character");
     }
   }
   return core::ok();
@@ -212,7 +212,7 @@ core::Result<core::Payload> read_mail_payload(dom::object object, std::string_vi
   const bool several_to = !object["to"].get(several);
   if (several_to) {
     FLEXI_TRY(mail.to, read_addresses(object["to"], prefix, "to"));
-    if (mail.to.find('\0') != std::string::npos) return wrong_field(prefix, "to", " must not hold a NUL character");
+    if (mail.to.find('\0') != std::string::npos) return wrong_field(prefix, "to", " must not contain a NUL character");
   }
   TextField fields[] = {{"from", &mail.from, false}, {"subject", &mail.subject}, {"message", &mail.message, mail.template_name.empty()}, {"to", &mail.to}};
   FLEXI_TRY(read_texts(object, prefix, std::span(fields).first(several_to ? 3 : 4)));

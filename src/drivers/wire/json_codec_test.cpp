@@ -34,7 +34,7 @@ TEST(JsonCodec, AnEntryMayHaveASeverityOfAnyKind) {
   EXPECT_EQ(severity(R"({"level": 3})"), R"({"level": 3})");
   EXPECT_EQ(read_handle_body(R"({"action":"log","log":{"name":"n","severity":7,"data":"d"}})").value().request.payload.get<core::LogEntry>().severity, "7");
   EXPECT_EQ(read_log_body(R"({"name":"n","data":"d","severity":"x"})").value().ignored, "");
-  EXPECT_THAT(why(read_log_entry(R"({"name":"n","data":"d","severity":"a\u0000"})")), HasSubstr("severity must not hold a NUL"));
+  EXPECT_THAT(why(read_log_entry(R"({"name":"n","data":"d","severity":"a\u0000"})")), HasSubstr("severity must not contain a NUL"));
   EXPECT_EQ(payload_to_json(core::LogEntry{"n", "d"}), R"({"name":"n","data":"d"})") << "as older versions wrote it";
   EXPECT_EQ(payload_to_json(core::LogEntry{"n", "d", "error"}), R"({"name":"n","data":"d","severity":"error"})");
 }
@@ -73,7 +73,7 @@ TEST(JsonCodec, SaysWhatIsWrongWithTheRestOfAMail) {
   EXPECT_EQ(with(R"("cc":5)"), "cc must be a string or an array of strings");
   EXPECT_EQ(with(R"("bcc":["a",1])"), "bcc must be a string or an array of strings");
   EXPECT_EQ(with(R"("reply_to":["a"])"), "reply_to must be a string");
-  EXPECT_EQ(with(R"("cc":["a\u0000"])"), "cc must not hold a NUL character");
+  EXPECT_EQ(with(R"("cc":["a\u0000"])"), "cc must not contain a NUL character");
   EXPECT_EQ(with(R"("data":"x")"), "data must be an object with the template's values");
   EXPECT_THAT(with(R"("attachments":{})"), HasSubstr("attachments must be an array"));
   EXPECT_EQ(with(R"("attachments":[{"name":"a"}])"), "attachments[0].content is required and must be a string");
@@ -95,7 +95,7 @@ TEST(JsonCodec, SaysWhatIsWrongAndAndWhatWouldBeRight) {
   EXPECT_EQ(why(read_log_entry(R"({"data":"b"})")), "name is required and must be a string");
   EXPECT_EQ(why(read_log_entry(R"({"name":null,"data":"b"})")), "name is required and must be a string");
   EXPECT_EQ(why(read_log_entry(R"({"name":5,"data":"b"})")), "name must be a string");
-  EXPECT_EQ(why(read_log_entry(R"({"name":"a","data":"b\u0000"})")), "data must not hold a NUL character");
+  EXPECT_EQ(why(read_log_entry(R"({"name":"a","data":"b\u0000"})")), "data must not contain a NUL character");
   EXPECT_THAT(why(read_log_entry("{\"name\":\"a\",\"data\":\"\xff\"}")), HasSubstr("UTF-8"));
   EXPECT_THAT(why(read_log_entry(std::string("{\"name\":\"a\0\",\"data\":\"b\"}", 23))), HasSubstr("valid JSON"));
   EXPECT_FALSE(read_log_entry(std::string(100'000, '[')));
@@ -123,8 +123,8 @@ TEST(JsonCodec, AnActionsPayloadStaysAsItWasWritten) {
     EXPECT_EQ(payload_from_json("pay", payload).value().get<core::Json>().text, payload);
   }
   EXPECT_EQ(read_log_entry(R"({"name":"n","data":"d","else":1e400})").value().data, "d");
-  EXPECT_THAT(why(read_mail(R"({"to":"t","subject":"s","message":"m","data":{"n":1e400}})")), HasSubstr("data must not hold a number of more than 64 bits"));
-  EXPECT_THAT(why(template_data(R"({"n":1e400})")), HasSubstr("data must not hold a number of more than 64 bits"));
+  EXPECT_THAT(why(read_mail(R"({"to":"t","subject":"s","message":"m","data":{"n":1e400}})")), HasSubstr("data must not contain a number of more than 64 bits"));
+  EXPECT_THAT(why(template_data(R"({"n":1e400})")), HasSubstr("data must not contain a number of more than 64 bits"));
 }
 
 TEST(JsonCodec, WhatNobodyReadsIsNamed) {

@@ -100,7 +100,7 @@ core::Result<Position> parse_cursor(std::string_view cursor) {
     auto seq = std::from_chars(time.ptr + 1, end, position.seq);
     if (seq.ec == std::errc() && seq.ptr == end) return position;
   }
-  return core::invalid_argument("cursor is not one: pass the `next` of the page before");
+  return core::invalid_argument("cursor must be the `next` of an earlier page");
 }
 
 /// How the mail was delivered before, none where it was not; conflict where another one was.

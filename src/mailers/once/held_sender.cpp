@@ -14,7 +14,7 @@ core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::Rendere
   auto id = mail.id;
   auto first = co_await (send(std::move(mail), slot, std::move(context)) || hold(std::move(id), token));
   if (first.index() == 0) co_return std::get<0>(std::move(first));
-  co_return core::internal("internal error", "a claim was held for longer than its mail was sent");
+  co_return core::internal("internal error", "a claim outlasted the sending of its mail");
 }
 
 core::awaitable<core::Result<core::Delivered>> HeldSender::send(core::RenderedMail mail, SendSlots::Slot& slot, core::CallContext context) {

@@ -57,7 +57,7 @@ core::Error stopping() { return core::unavailable("this mail service is stopping
 
 /// For a caller whose time is over: whoever comes again with the same id learns the end of it.
 core::Error still_sending() {
-  auto error = core::deadline_exceeded("the SMTP server has not taken the mail yet; it is still being sent, and its receipt will tell");
+  auto error = core::deadline_exceeded("the SMTP server has not accepted the mail yet; it is still being sent, and its receipt will show the result");
   error.retry_after = std::chrono::seconds(5);
   error.sent = core::Sent::maybe;
   error.declined = error.answered = true;
@@ -117,7 +117,7 @@ struct OnceMailer::Impl {
       return metrics.counter("flexi_smtp_mails_total", "Mails handed to the SMTP server, by outcome", {{"outcome", name}});
     };
     sent = outcome("sent"), repeated = outcome("duplicate"), refused = outcome("refused"), failed = outcome("failed");
-    unnoted_figure = metrics.gauge("flexi_smtp_unnoted", "Mails that were sent while the database could not note it");
+    unnoted_figure = metrics.gauge("flexi_smtp_unnoted", "Mails that were sent but could not be recorded in the database");
     asio::post(scope.executor(), [this] {
       if (!refusing) scope.spawn(waiting.run());
     });
@@ -138,7 +138,7 @@ struct OnceMailer::Impl {
 
   awaitable<Result<Delivered>> claim_and_send(RenderedMail mail, CallContext context, std::atomic<bool>& claimed) {
     if (refusing) co_return stopping();
-    if (unnoted.contains(mail.id)) co_return held("this mail was sent, which could not be noted yet");
+    if (unnoted.contains(mail.id)) co_return held("this mail was sent, but is not recorded yet");
     auto digest = digest_of(mail);
     if (!digest) co_return digest.error();
     auto note = note_of(mail);

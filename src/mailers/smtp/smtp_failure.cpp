@@ -14,9 +14,9 @@ std::string hint(CURLcode code, const Dialogue& dialogue, const SmtpOptions& opt
   const std::string port = std::to_string(options.port);
   const bool implicit_tls = options.encryption == "ssl";
   if (implicit_tls && code == CURLE_SSL_CONNECT_ERROR)
-    return ": port " + port + " speaks no TLS from the start; smtp.encryption (MAIL_ENCRYPTION) ssl is for port 465, tls (STARTTLS) for 587";
+    return ": port " + port + " does not use implicit TLS; smtp.encryption (MAIL_ENCRYPTION) ssl is for port 465, tls (STARTTLS) for 587";
   if (!implicit_tls && options.port == kTlsPort && !dialogue.welcomed())
-    return ": port 465 speaks TLS from the start; set smtp.encryption (MAIL_ENCRYPTION) to ssl, or use port 587 with tls";
+    return ": port 465 uses implicit TLS; set smtp.encryption (MAIL_ENCRYPTION) to ssl, or use port 587 with tls";
   if (code == CURLE_USE_SSL_FAILED)
     return ": it offers no STARTTLS at port " + port +
            "; smtp.encryption (MAIL_ENCRYPTION) tls is for port 587, ssl for 465, none for a server of your own network";
@@ -59,7 +59,7 @@ core::Error silence(const Dialogue& dialogue, std::string detail) {
 
 core::Error failure(CURLcode code, const Dialogue& dialogue, std::string_view curl_words, const SmtpOptions& options) {
   if (code == CURLE_WRITE_ERROR && dialogue.needs_utf8() && dialogue.takes_utf8() == false)
-    return core::invalid_argument("the SMTP server takes no address with letters beyond ASCII before the @ (it has no SMTPUTF8)");
+    return core::invalid_argument("the SMTP server does not accept non-ASCII characters before the @ (it has no SMTPUTF8)");
   std::string detail = curl_easy_strerror(code);
   if (!curl_words.empty()) detail.append(": ").append(curl_words);
   if (code == CURLE_LOGIN_DENIED) return core::unavailable("the SMTP server refused the login", dialogue.words() + "; " + detail);

@@ -20,7 +20,7 @@ TEST(SmtpFailure, NamesThePortOrModeThatIsLikelyMeant) {
   const Dialogue silent(&mail, 2);
   for (const char* mode : {"tls", "none"}) {
     const auto late = failure(CURLE_OPERATION_TIMEDOUT, silent, "", options_of(mode, 465)).message;
-    EXPECT_NE(late.find("port 465 speaks TLS from the start; set smtp.encryption (MAIL_ENCRYPTION) to ssl"), std::string::npos) << late;
+    EXPECT_NE(late.find("port 465 uses implicit TLS; set smtp.encryption (MAIL_ENCRYPTION) to ssl"), std::string::npos) << late;
   }
   EXPECT_EQ(failure(CURLE_OPERATION_TIMEDOUT, silent, "", options_of("tls", 587)).message, "the SMTP server did not answer in time");
   const auto plain = failure(CURLE_SSL_CONNECT_ERROR, silent, "wrong version number", options_of("ssl", 587)).message;

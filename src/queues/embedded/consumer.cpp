@@ -300,7 +300,7 @@ void Consumer::settled(const Message& message) {
 core::awaitable<Result<Reply>> Consumer::call_transient(core::Request request, core::CallContext context) {
   if (transient_.fetch_add(1) >= state_.options.max_transient) {
     transient_.fetch_sub(1);
-    auto error = core::overloaded("too many log-ins wait for the queue");
+    auto error = core::overloaded("too many logins are waiting for the queue");
     error.retry_after = std::chrono::seconds(1);
     co_return error;
   }

@@ -136,7 +136,7 @@ core::awaitable<Result<Reply>> Publisher::publish(core::Request request, core::C
   auto& usage = state_.quotas.of(message.action);
   if (stored && usage.waiters.fetch_add(1) >= state_.options.max_waiters) {
     usage.waiters.fetch_sub(1);
-    co_return overloaded("too many callers wait for the queue");
+    co_return overloaded("too many callers are waiting for the queue");
   }
   if (auto room = reserve(usage, static_cast<std::int64_t>(message.payload.size())); !room) {
     if (stored) usage.waiters.fetch_sub(1);

@@ -58,7 +58,7 @@ core::awaitable<Result<Reply>> AmqpClient::wait_for_stored(Publication publicati
     const std::int64_t number;
   } place(waiters_);
   if (place.number >= shared_->options.max_waiters) {
-    auto error = core::overloaded("too many callers wait for RabbitMQ");
+    auto error = core::overloaded("too many callers are waiting for RabbitMQ");
     error.retry_after = std::chrono::seconds(1);
     co_return error;
   }

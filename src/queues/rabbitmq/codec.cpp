@@ -367,7 +367,7 @@ core::DeadLetter read_dead_letter(std::string_view action, const std::string& qu
     letter.answer = answer_of(said(message, headers::kAnswer), *reason);
   } else {
     const auto why = message.death_reason.empty() ? text_or(message, "x-first-death-reason", "unknown") : message.death_reason;
-    if (why == "delivery_limit") letter.reason = "internal: delivered again and again without an answer: who handles it dies of it (delivery_limit)";
+    if (why == "delivery_limit") letter.reason = "internal: delivered repeatedly without an acknowledgement: it may be crashing its consumer (delivery_limit)";
     else if (why == "rejected") letter.reason = "invalid_argument: rejected, its body has " + std::to_string(message.body_bytes) + " bytes";
     else letter.reason = "unavailable: RabbitMQ dead-lettered it (" + why + ")";
     if (letter.attempts == 0) letter.attempts = static_cast<unsigned>(std::clamp<std::int64_t>(message.number("x-delivery-count").value_or(0), 0, 1'000'000));

@@ -50,7 +50,7 @@ core::awaitable<Result<void>> Letters::take(const WorkQueue& work) {
        at_once = std::min(2 * at_once, kGetsAtOnce)) {
     FLEXI_CO_TRY(co_await take_some(work, at_once));
   }
-  if (!empty_) shared_.log.warning("more dead letters than are looked at", {{"queue", work.dead}, {"looked_at", taken.size()}});
+  if (!empty_) shared_.log.warning("too many dead letters to list them all", {{"queue", work.dead}, {"looked_at", taken.size()}});
   co_return core::ok();
 }
 
@@ -64,7 +64,7 @@ core::awaitable<Result<std::uint32_t>> Letters::count(const WorkQueue& work) {
   amqp_queue_declare_t declare{.queue = bytes_of(work.dead), .passive = 1, .arguments = amqp_empty_table};
   auto seen = co_await connection_.call(kChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
   if (!seen) co_return seen.error();
-  if (seen.value().refused()) co_return core::unavailable("the dead letters can't be looked at", seen.value().text);
+  if (seen.value().refused()) co_return core::unavailable("the dead letters cannot be read", seen.value().text);
   co_return seen.value().messages;
 }
 
@@ -94,7 +94,7 @@ core::awaitable<Result<std::map<std::size_t, core::Error>>> Letters::confirmed()
   std::map<std::size_t, core::Error> failures;
   const auto all = std::exchange(sent_, {});
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (all[i].returned) failures.emplace(i, core::unavailable("no queue takes it", all[i].queue));
+    if (all[i].returned) failures.emplace(i, core::unavailable("no queue is bound for it", all[i].queue));
     else if (all[i].nacked) failures.emplace(i, core::unavailable("RabbitMQ refused the message", all[i].queue));
   }
   co_return failures;
@@ -154,8 +154,8 @@ core::awaitable<Result<void>> lock(Visit& visit, const Shared& shared) {
     auto declared = co_await visit.connection.call(kLockChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
     if (!declared) co_return declared.error();
     if (!declared.value().refused()) co_return core::ok();
-    if (declared.value().code != 405) co_return core::unavailable("the dead letters can't be looked at", declared.value().text);
-    if (Clock::now() + kLockPause >= visit.until()) co_return core::unavailable("somebody else is looking at the dead letters");
+    if (declared.value().code != 405) co_return core::unavailable("the dead letters cannot be read", declared.value().text);
+    if (Clock::now() + kLockPause >= visit.until()) co_return core::unavailable("another client is reading the dead letters");
     pause.expires_after(kLockPause);
     boost::system::error_code ignored;
     co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
@@ -172,7 +172,7 @@ core::awaitable<Result<bool>> exists(Connection& connection, const std::string& 
   if (!seen.refused()) co_return true;
   // A queue whose node is down is refused with the same code, and it may hold messages.
   if (seen.text.starts_with("NOT_FOUND - no queue ")) co_return false;
-  co_return core::unavailable("the dead letters can't be looked at", seen.text);
+  co_return core::unavailable("the dead letters cannot be read", seen.text);
 }
 
 /// The whole of a visit to the dead letters, but for its end.

@@ -19,7 +19,7 @@ class Visit final : public ConnectionUser {
  public:
   Visit(boost::asio::any_io_executor executor, const Shared& shared, const core::CallContext& context);
   ~Visit() override { shared_.visits.erase(&connection); }
-  void on_blocked(std::string reason) override { connection.fail(core::unavailable("RabbitMQ takes no messages at the moment", std::move(reason))); }
+  void on_blocked(std::string reason) override { connection.fail(core::unavailable("RabbitMQ is not accepting messages at the moment", std::move(reason))); }
   core::CallContext::Clock::time_point until() const { return until_; }
   Connection connection;
 

@@ -21,7 +21,7 @@ TEST_F(AmqpTest, WhatNoQueueTakesIsNoSuccess) {
   const auto lost = call(client, log("not routed"));
   ASSERT_FALSE(lost);
   EXPECT_EQ(lost.error().kind, ErrorKind::unavailable);
-  EXPECT_EQ(lost.error().message, "no queue takes it");
+  EXPECT_EQ(lost.error().message, "no queue is bound for it");
   EXPECT_EQ(lost.error().sent, core::Sent::no);
   EXPECT_EQ(counted("returned"), 1);
   EXPECT_EQ(counted("confirmed"), 1);

@@ -46,7 +46,7 @@ Result<void> Publisher::reserve(std::size_t bytes) {
   entries_.fetch_sub(1);
   bytes_.fetch_sub(static_cast<std::int64_t>(bytes));
   if (stopping_) return core::unavailable("the service is stopping");
-  return overloaded("too many messages wait for RabbitMQ");
+  return overloaded("too many messages are waiting for RabbitMQ");
 }
 
 core::awaitable<Result<Reply>> Publisher::publish(Publication publication, std::function<void(const Waiter&)> announce) {
@@ -115,7 +115,7 @@ void Publisher::take_inbox() {
 }
 
 core::Error Publisher::unavailable_now() const {
-  if (blocked_ && connection_) return core::unavailable("RabbitMQ takes no messages at the moment", connection_->blocked());
+  if (blocked_ && connection_) return core::unavailable("RabbitMQ is not accepting messages at the moment", connection_->blocked());
   return core::unavailable(last_failure_.message, last_failure_.detail);
 }
 
@@ -217,7 +217,7 @@ void Publisher::on_return(std::uint16_t code, std::string text, std::string rout
     if (entry->finished || entry->returned || p.message.message_id != message.message_id || p.routing_key != routing_key) continue;
     if (p.counted) shared_.events.count({EventKind::returned, p.message.type, p.message.message_id});
     entry->returned = true;
-    answer(*entry, core::unavailable("no queue takes it", std::to_string(code) + " " + text + ": " + p.exchange + " " + routing_key));
+    answer(*entry, core::unavailable("no queue is bound for it", std::to_string(code) + " " + text + ": " + p.exchange + " " + routing_key));
     return;
   }
 }
@@ -257,7 +257,7 @@ void Publisher::on_batch_end() {
 void Publisher::on_blocked(std::string reason) {
   blocked_ = true;
   trouble_since_ = Clock::now();
-  shared_.log.warning("RabbitMQ takes no messages", {{"reason", reason}});
+  shared_.log.warning("RabbitMQ is not accepting messages", {{"reason", reason}});
   fail_queued(unavailable_now());
   flush_answers();
 }
@@ -279,7 +279,7 @@ core::awaitable<Result<void>> Publisher::open_channel(Connection& connection) {
   FLEXI_CO_TRY(co_await connection.open_channel(kChannel, this));
   amqp_confirm_select_t select{0};
   FLEXI_CO_TRY(auto selected, co_await connection.call(kChannel, AMQP_CONFIRM_SELECT_METHOD, &select));
-  if (selected.refused()) co_return core::unavailable("RabbitMQ gives no confirms", selected.text);
+  if (selected.refused()) co_return core::unavailable("RabbitMQ did not enable publisher confirms", selected.text);
   co_return core::ok();
 }
 

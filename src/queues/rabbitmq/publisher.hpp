@@ -114,7 +114,7 @@ class Publisher final : public ChannelUser, public ConnectionUser, public Recove
   State state_ = State::connecting;
   Connection* connection_ = nullptr;
   Problems problems_;
-  core::Error last_failure_ = core::unavailable("RabbitMQ is being connected to");
+  core::Error last_failure_ = core::unavailable("still connecting to RabbitMQ");
   core::CallContext::Clock::time_point trouble_since_{};  ///< lost or blocked
   bool blocked_ = false, up_ = false;
   std::deque<std::unique_ptr<Entry>> queue_, window_;

@@ -76,7 +76,7 @@ TEST_F(AmqpPublisher, AnOldRabbitMqIsSaid) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::unavailable);
   EXPECT_EQ(refused.error().sent, Sent::no);
-  EXPECT_NE(readiness.to_json().find("RabbitMQ 3.10 or later is needed, there is RabbitMQ 3.9.27"), std::string::npos) << readiness.to_json();
+  EXPECT_NE(readiness.to_json().find("RabbitMQ 3.10 or later is required, but the server is RabbitMQ 3.9.27"), std::string::npos) << readiness.to_json();
 }
 
 TEST_F(AmqpPublisher, AQueueThatRabbitMqClosesTheConnectionForIsLeftOutAndTheOthersWork) {
@@ -106,7 +106,7 @@ TEST_F(AmqpPublisher, AnythingElseIsSaid) {
   FakeRabbitMq web({.says = "HTTP/1.1 400 Bad Request\r\n\r\n"});
   connect(web.url());
   EXPECT_EQ(publish().error().kind, ErrorKind::unavailable);
-  EXPECT_NE(readiness.to_json().find("what answers is not RabbitMQ"), std::string::npos) << readiness.to_json();
+  EXPECT_NE(readiness.to_json().find("the server is not RabbitMQ"), std::string::npos) << readiness.to_json();
 }
 
 TEST_F(AmqpPublisher, AServerThatSaysNothingIsGivenUp) {
@@ -152,7 +152,7 @@ TEST_F(AmqpPublisher, AnAlarmIsUnavailableSoonAndHeals) {
   EXPECT_LT(took, 3s);
   const auto second = publish();
   ASSERT_FALSE(second);
-  EXPECT_EQ(second.error().message, "RabbitMQ takes no messages at the moment");
+  EXPECT_EQ(second.error().message, "RabbitMQ is not accepting messages at the moment");
   EXPECT_EQ(second.error().sent, Sent::no);
   EXPECT_LT(took, 1s);
   server.unblock();

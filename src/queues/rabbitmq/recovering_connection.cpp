@@ -45,7 +45,7 @@ void Shared::end_visits() const {
 
 RecoveringConnection::RecoveringConnection(asio::any_io_executor executor, Shared& shared, std::string name, RecoveryListener& user)
     : shared_(shared), name_(std::move(name)), user_(user), scope_(executor, "RabbitMQ connection", shared.log), timer_(executor) {
-  shared_.health.report(name_, "RabbitMQ is being connected to");
+  shared_.health.report(name_, "still connecting to RabbitMQ");
 }
 
 void RecoveringConnection::start() {

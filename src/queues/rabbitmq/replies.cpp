@@ -65,12 +65,12 @@ core::awaitable<Result<void>> Replies::on_connected(Connection& connection) {
   amqp_queue_declare_t declare{0, bytes_of(queue_), 0, 0, 1, 1, 0, amqp_empty_table};
   auto declared = co_await connection.call(kChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
   if (!declared) co_return declared.error();
-  if (declared.value().refused()) co_return core::unavailable("RabbitMQ gives no reply queue", declared.value().text);
+  if (declared.value().refused()) co_return core::unavailable("RabbitMQ did not create a reply queue", declared.value().text);
   // Exclusive and ours alone: what comes is answered at once or nobody's, so nothing is acknowledged.
   amqp_basic_consume_t consume{0, bytes_of(queue_), amqp_empty_bytes, 0, 1, 1, 0, amqp_empty_table};
   auto consumed = co_await connection.call(kChannel, AMQP_BASIC_CONSUME_METHOD, &consume);
   if (!consumed) co_return consumed.error();
-  if (consumed.value().refused()) co_return core::unavailable("RabbitMQ gives no reply queue", consumed.value().text);
+  if (consumed.value().refused()) co_return core::unavailable("RabbitMQ did not create a reply queue", consumed.value().text);
   connection_ = &connection;
   watch_open_ = false;
   co_return core::ok();
@@ -102,7 +102,7 @@ void Replies::on_delivery(Delivery delivery) {
 }
 
 void Replies::on_consumer_cancelled(std::string) {
-  if (connection_) connection_->fail(core::unavailable("RabbitMQ took the reply queue away"));
+  if (connection_) connection_->fail(core::unavailable("RabbitMQ removed the reply queue"));
 }
 
 void Replies::on_channel_closed(const MethodReply& refusal) {

@@ -166,7 +166,7 @@ core::awaitable<Result<Reply>> Spool::Impl::handle(Request request, core::CallCo
   if (use == Use::spool && spoolable) co_return co_await append(std::move(request), std::move(context));
   if (core::may_wait(request.action) && store_.waits(request.action)) {
     if (spools && spoolable) co_return co_await append(std::move(request), std::move(context));
-    co_return later("messages that came before wait for the queue");
+    co_return later("earlier messages are waiting for the queue");
   }
   if (!spoolable) co_return co_await publisher_.handle(std::move(request), std::move(context));
   // A queue that has frozen is as good as gone, long before its connection notices.

@@ -66,7 +66,7 @@ core::awaitable<core::Result<std::optional<std::string>>> EventBuffer::next(core
     if (!context.expired()) co_await timer->async_wait(asio::redirect_error(asio::use_awaitable, ended));
     stop_waiting();
     auto cancellation = co_await asio::this_coro::cancellation_state;
-    if (cancellation.cancelled() != asio::cancellation_type::none) co_return core::cancelled("the reader went away");
+    if (cancellation.cancelled() != asio::cancellation_type::none) co_return core::cancelled("the reader disconnected");
     if (context.expired()) co_return core::deadline_exceeded("no event came in time");
   }
 }

@@ -83,7 +83,7 @@ TlsSession::Step TlsSession::shake_hands() {
 
 std::string TlsSession::why() const {
   const bool serves = SSL_is_server(ssl_.get());
-  if (peer_is_plain_) return serves ? "the client speaks plain text, and this port TLS" : "the server speaks plain text on this port, not TLS";
+  if (peer_is_plain_) return serves ? "the client speaks plain text, but this port requires TLS" : "the server speaks plain text on this port, not TLS";
   if (SSL_is_init_finished(ssl_.get())) return "the peer does not speak " + tls_->protocol_.name + " (ALPN)";
   const auto code = ERR_peek_last_error();
   const auto verified = SSL_get_verify_result(ssl_.get());

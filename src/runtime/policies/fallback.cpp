@@ -15,7 +15,7 @@ using core::Sent;
 
 Fallback::Fallback(std::vector<Way> ways, CircuitOptions options, Idempotent idempotent, Now now)
     : ways_(std::move(ways)), idempotent_(idempotent), now_(std::move(now)) {
-  if (ways_.empty() || ways_.size() > 32) throw std::invalid_argument("a fallback wants 1 to 32 ways");
+  if (ways_.empty() || ways_.size() > 32) throw std::invalid_argument("a fallback requires 1 to 32 transports");
   for (auto& way : ways_)
     if (!way.circuit) way.circuit = std::make_shared<Circuit>(options);
 }

@@ -9,7 +9,7 @@ void WayFigures::make() {
   std::lock_guard lock(mutex_);
   if (made_.load(std::memory_order_relaxed)) return;
   duration_ = metrics_.histogram("flexi_way_duration_seconds", "Time of one call by one transport", {{"action", action_}, {"way", way_}});
-  errors_ = metrics_.counter("flexi_way_errors_total", "Calls by one transport that it, or the service there, failed", {{"action", action_}, {"way", way_}});
+  errors_ = metrics_.counter("flexi_way_errors_total", "Calls by one transport that failed in the transport or in the service", {{"action", action_}, {"way", way_}});
   made_.store(true, std::memory_order_release);
 }
 

@@ -36,7 +36,7 @@ bool is_many_byte_charset(std::string_view name) { return begins_as_one_of(kMany
 
 core::Result<std::string> to_utf8(std::string_view bytes, const std::string& charset) {
   const Converter converter(charset);
-  if (!converter.known()) return core::invalid_argument("the charset " + charset + " is not known here: send UTF-8");
+  if (!converter.known()) return core::invalid_argument("the charset " + charset + " is not supported: send UTF-8");
   std::string text(bytes.size() * 3, '\0');  // no character of these takes more
   auto* in = const_cast<char*>(bytes.data());
   auto* out = text.data();

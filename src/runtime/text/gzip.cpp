@@ -46,8 +46,8 @@ core::Result<std::string> gunzip(std::string_view bytes, std::size_t max_bytes) 
   }
   const bool rest = z.avail_in != 0;
   inflateEnd(&z);
-  if (out.size() > max_bytes) return core::overloaded("a message of more than " + std::to_string(max_bytes) + " bytes when unpacked is over the limit");
-  if (rc != Z_STREAM_END || rest) return core::internal("a message could not be unpacked");
+  if (out.size() > max_bytes) return core::overloaded("a message of more than " + std::to_string(max_bytes) + " bytes after decompression is over the limit");
+  if (rc != Z_STREAM_END || rest) return core::internal("a message could not be decompressed");
   return out;
 }
 

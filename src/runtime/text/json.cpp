@@ -318,7 +318,7 @@ core::Result<void> JsonObject::nothing_unknown() const {
     if (std::find(asked_.begin(), asked_.end(), name) != asked_.end()) continue;
     std::string known;
     for (auto& asked : asked_) known.append(known.empty() ? "" : ", ").append(asked);
-    return core::invalid_argument("unknown parameter \"" + name.substr(0, 100) + "\": " + (known.empty() ? "there are none here" : "known are " + known));
+    return core::invalid_argument("unknown parameter \"" + name.substr(0, 100) + "\": " + (known.empty() ? "this call has no parameters" : "the parameters are " + known));
   }
   return core::ok();
 }

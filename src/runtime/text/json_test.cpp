@@ -90,7 +90,7 @@ TEST(JsonObject, WhatNobodyAskedForIsUnknown) {
   const auto unknown = object.nothing_unknown();
   ASSERT_FALSE(unknown);
   EXPECT_EQ(unknown.error().kind, core::ErrorKind::invalid_argument);
-  EXPECT_EQ(unknown.error().message, R"(unknown parameter "limt": known are limit, cursor)");
+  EXPECT_EQ(unknown.error().message, R"(unknown parameter "limt": the parameters are limit, cursor)");
   auto right = JsonObject::parse(R"({"limit":3})").value();
   EXPECT_TRUE(right.integer("limit"));
   EXPECT_TRUE(right.nothing_unknown());

@@ -54,7 +54,7 @@ Result<core::KnownIds> read_known_ids(std::string_view json) {
     return known;
   };
   auto known = read();
-  if (!known) return core::internal("internal error", "which ids are known was not understood: " + known.error().message);
+  if (!known) return core::internal("internal error", "the list of known ids is invalid: " + known.error().message);
   return known;
 }
 

@@ -73,7 +73,7 @@ core::Result<Moment> parse_moment(std::string_view given, Timestamp now, Zone zo
   const auto span = trimmed(word.ends_with("ago") ? text.substr(0, text.size() - 3) : text);
   if (const auto ago = parse_duration(span); ago && !number_without_unit(span)) return Moment{now - *ago};
   if (auto moment = read_date(text, zone)) return moment;
-  return core::invalid_argument("a time must look like 2026-11-24T09:30:00Z (RFC 3339), 2026-11-24, 1h (so long ago), today or yesterday");
+  return core::invalid_argument("a time must look like 2026-11-24T09:30:00Z (RFC 3339), 2026-11-24, 1h (ago), today or yesterday");
 }
 
 std::string told_as_utc(std::string_view name, Timestamp time) { return std::string(name) + " is taken as UTC: " + core::to_rfc3339(time); }

@@ -162,7 +162,7 @@ core::Result<SearchTerms> SearchTerms::parse(std::string_view query) {
     if (!words.empty() && words.front() != text) term.words = std::move(words);
     terms.terms_.push_back(std::move(term));
   }
-  if (terms.terms_.size() > kMaxTerms) return core::invalid_argument("q may hold at most " + std::to_string(kMaxTerms) + " words");
+  if (terms.terms_.size() > kMaxTerms) return core::invalid_argument("q may contain at most " + std::to_string(kMaxTerms) + " words");
   return terms;
 }
 

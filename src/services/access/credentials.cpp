@@ -41,7 +41,7 @@ Result<Credentials::Verified> read_identity(const Result<core::Reply>& answer, b
   if (!answer) {
     auto error = answer.error();
     if (error.kind == core::ErrorKind::unauthenticated) return error;
-    error.message = (is_key ? "the API key cannot be verified: " : "whether the token is valid can't be asked: ") + error.message;
+    error.message = (is_key ? "the API key cannot be verified: " : "the token cannot be verified: ") + error.message;
     error.sent = core::Sent::no;
     return error;
   }

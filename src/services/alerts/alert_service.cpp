@@ -157,7 +157,7 @@ core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core:
     const auto now = std::chrono::system_clock::now();
     for (auto& postbox : self->postboxes_) {
       if (list) break;
-      auto sent = co_await postbox->send_one({.cause = "try", .text = "this is a try: alerts come here", .since = now, .at = now});
+      auto sent = co_await postbox->send_one({.cause = "try", .text = "this is a test: alerts are sent here", .since = now, .at = now});
       json.begin_object().field("to", postbox->name()).field("taken", sent.has_value());
       if (!sent) json.field("because", sent.error().message);
       json.end_object();
@@ -167,7 +167,7 @@ core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core:
   auto data = std::make_shared<std::string>();
   co_await asio::co_spawn(scope_.executor(), work(this, all, static_cast<std::uint64_t>(std::max<std::int64_t>(after, 0)), data), asio::use_awaitable);
   Reply reply;
-  reply.message = postboxes_.empty() && !all ? "nobody is told: set alerts.to" : "ok";
+  reply.message = postboxes_.empty() && !all ? "alerts have no recipients: set alerts.to" : "ok";
   reply.data = std::move(*data);
   co_return reply;
 }

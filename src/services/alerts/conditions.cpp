@@ -225,7 +225,7 @@ Condition kind_of(const core::DeadLetter& letter) {
     if (kind.size() == kMostBytes) break;
     if (!std::isdigit(c)) kind += static_cast<char>(c);
   }
-  return {letter.action + ": " + kind, "a message of " + letter.action + " failed for good: " + letter.reason + " (id " + letter.id.str() + ")"};
+  return {letter.action + ": " + kind, "a message of " + letter.action + " failed permanently: " + letter.reason + " (id " + letter.id.str() + ")"};
 }
 
 }  // namespace flexi::services::alerts

@@ -29,7 +29,7 @@ core::Result<void> check_email(std::string_view email) {
   if (at == email.npos || at == 0 || at + 1 == email.size() || email.find('@', at + 1) != email.npos)
     return core::invalid_argument("email must look like name@example.com");
   if (!is_utf8(email) || runtime::has_invisible(email))
-    return core::invalid_argument("email must not hold spaces, invisible characters (such as no-break spaces) or invalid UTF-8");
+    return core::invalid_argument("email must not contain spaces, invisible characters (such as no-break spaces) or invalid UTF-8");
   return core::ok();
 }
 
@@ -42,16 +42,16 @@ core::Result<void> check_password(std::string_view password) {
 
 core::Result<void> check_person_name(std::string_view field, std::string_view name) {
   if (name.size() > kMaxNameBytes) return core::invalid_argument(std::string(field) + " must be at most 255 bytes long");
-  if (has_control(name) || !is_utf8(name)) return core::invalid_argument(std::string(field) + " must not hold control characters or invalid UTF-8");
+  if (has_control(name) || !is_utf8(name)) return core::invalid_argument(std::string(field) + " must not contain control characters or invalid UTF-8");
   return core::ok();
 }
 
 core::Result<void> check_login(std::string_view email, std::string_view password) {
-  if (email.find('\0') != email.npos) return core::invalid_argument("email must not hold NUL");
+  if (email.find('\0') != email.npos) return core::invalid_argument("email must not contain NUL");
   // Composed it may be one that was set: how many bytes a letter has is up to the system that it is typed on.
   if (password.size() > PasswordHasher::kMaxPasswordBytes && runtime::composed(password).size() > PasswordHasher::kMaxPasswordBytes) return password_too_long();
   // crypt(3) would read it up to there and take it for another password.
-  if (password.find('\0') != password.npos) return core::invalid_argument("password must not hold NUL");
+  if (password.find('\0') != password.npos) return core::invalid_argument("password must not contain NUL");
   return core::ok();
 }
 

@@ -32,7 +32,7 @@ awaitable<void> wait_until(CallContext::Clock::time_point time) {
 }
 
 runtime::Metrics::Counter login_counter(runtime::Metrics& metrics, const char* result) {
-  return metrics.counter("flexi_logins_total", "Logins by what became of them; locked: refused because of earlier failures", {{"result", result}});
+  return metrics.counter("flexi_logins_total", "Logins by outcome; locked: refused because of earlier failures", {{"result", result}});
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ AuthenticationService::AuthenticationService(AuthenticationParts parts, Authenti
 
 awaitable<Result<Reply>> AuthenticationService::handle(core::Request request, CallContext context) {
   if (request.action == core::actions::kAuth) {
-    if (!request.payload.get_if<core::Credentials>()) co_return core::invalid_argument("auth must hold email and password");
+    if (!request.payload.get_if<core::Credentials>()) co_return core::invalid_argument("auth must contain email and password");
     co_return co_await log_in(std::move(request.payload.edit<core::Credentials>()), std::move(context));
   }
   if (request.action == core::actions::kMeGet || request.action == core::actions::kMeChangePassword) {

@@ -49,7 +49,7 @@ core::Result<void> PasswordPolicy::check(std::string_view password, std::initial
   const auto known = runtime::without_case(password);
   if (is_one_of_owners(known, owner)) return core::invalid_argument("password must not be its user's e-mail address or name");
   if (more_.contains(known) || is_common_password(password))
-    return core::invalid_argument("password is one of those that are tried first: choose one that is not a common word or a pattern");
+    return core::invalid_argument("password is too easy to guess: choose one that is not a common word or a pattern");
   return core::ok();
 }
 

@@ -93,7 +93,7 @@ core::Result<std::unique_ptr<Tokens>> Tokens::make(std::string_view key, TokenOp
   else return core::invalid_argument("the token key must be a P-256 key (ES256), an RSA key of 2048 bits or more (RS256), or a secret (HS256)");
   impl->signing = key;
   impl->checking = public_pem(parsed.get());
-  if (impl->checking.empty()) return core::internal("internal error", "the token key's public half can't be written");
+  if (impl->checking.empty()) return core::internal("internal error", "the public token key cannot be encoded");
   return std::unique_ptr<Tokens>(new Tokens(std::move(impl)));
 }
 

@@ -89,7 +89,7 @@ namespace {
 Result<void> delay(Request& request) {
   if (!core::may_wait(request.action)) return core::invalid_argument(request.action + " can't be delayed: it never waits in a queue");
   if (request.ack == Ack::stored) return core::invalid_argument("a delayed message can't be answered once it is stored: use ack accepted");
-  if (request.via != Via::automatic && request.via != Via::amqp) return core::invalid_argument("a delayed message goes by the queue: use via amqp or auto");
+  if (request.via != Via::automatic && request.via != Via::amqp) return core::invalid_argument("a delayed message requires the queue: use via amqp or auto");
   request.via = Via::amqp, request.ack = Ack::accepted;
   return core::ok();
 }

@@ -33,12 +33,12 @@ void DestinationOptions::describe(runtime::OptionVisitor& v) {
   v.field("shape", shape, "Replaces the action's shape");
   v.group("retry", "Replaces the action's retries", retry);
   v.field("timeout", timeout, "How long one attempt may take", {.least_bare = 100, .least = 0, .most = std::chrono::minutes(10)});
-  v.field("rate", rate, "The most requests per second", {.least = 0, .most = 1'000'000});
-  v.field("concurrency", concurrency, "The most requests in flight", {.least = 0, .most = 1024});
+  v.field("rate", rate, "Maximum requests per second", {.least = 0, .most = 1'000'000});
+  v.field("concurrency", concurrency, "Maximum requests in flight", {.least = 0, .most = 1024});
   v.field("ordered", ordered, "Send one request at a time, in order");
   v.field("method", method, "The HTTP method", {.one_of = "post, put, patch"});
   v.field("secret_file", secret_file, "Replaces the action's signing secret");
-  v.field("batch", batch, "The most messages in one request, as JSON Lines", {.least = 0, .most = 4096});
+  v.field("batch", batch, "Maximum messages per request, as JSON Lines", {.least = 0, .most = 4096});
   v.group("oauth", "OAuth 2 client credentials", oauth);
 }
 
@@ -55,7 +55,7 @@ core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddr
     options.describe(v);
     v.field(BatchBody::kKey, batch_body, "The JSON body of a batch, with {{ messages }} in place of its array");
   });
-  if (!batch_body.empty() && options.batch == 0) problems.push_back({BatchBody::kKey, "requires batch, the most messages in one request"});
+  if (!batch_body.empty() && options.batch == 0) problems.push_back({BatchBody::kKey, "requires batch, the maximum number of messages per request"});
   runtime::append_problems(problems, "retry", options.retry.validate());
   const auto& oauth = options.oauth;
   runtime::append_problems(problems, "oauth", runtime::check_fields(oauth));

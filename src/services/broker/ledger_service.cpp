@@ -69,7 +69,7 @@ LedgerService::LedgerService(std::vector<std::reference_wrapper<core::LedgerSour
                              std::map<std::string, std::reference_wrapper<core::ReceiptSource>> stores, std::chrono::milliseconds certain)
     : sources_(std::move(sources)), metrics_(&metrics), stores_(std::move(stores)), certain_(certain),
       unaccounted_(metrics.gauge("flexiconnect_ledger_unaccounted", "Accepted messages that are neither stored, dead-lettered, discarded, expired nor in flight; must be 0")),
-      not_asked_(metrics.gauge("flexiconnect_ledger_not_asked", "Parts that the ledger could not ask; while it is not 0 the ledger is incomplete")) {}
+      not_asked_(metrics.gauge("flexiconnect_ledger_not_asked", "Components that the ledger could not query; while it is not 0 the ledger is incomplete")) {}
 
 core::awaitable<LedgerService::Reading> LedgerService::read_once(core::CallContext context) {
   Reading reading;
@@ -127,7 +127,7 @@ void LedgerService::show(const Reading& reading) {
   unaccounted_.set(static_cast<double>(reading.moving ? std::max<std::int64_t>(unaccounted, 0) : unaccounted));
   for (auto& [key, line] : reading.lines)
     for (auto& column : kColumns)
-      metrics_->gauge("flexiconnect_ledger_messages", "Messages by what became of them; duplicates and redelivered are counted beside, filtered is part of stored", {{"action", line.action}, {"way", line.way}, {"state", column.name}})
+      metrics_->gauge("flexiconnect_ledger_messages", "Messages by outcome; duplicates and redelivered are counted separately, filtered is part of stored", {{"action", line.action}, {"way", line.way}, {"state", column.name}})
           .set(static_cast<double>(line.*column.value));
 }
 

@@ -104,7 +104,7 @@ core::awaitable<Result<Reply>> LogTails::handle(core::Request request, core::Cal
       scope_.spawn(lead(std::move(tail)));
     });
   };
-  auto begun = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("the reader went away"));
+  auto begun = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("the reader disconnected"));
   if (!begun) co_return begun.error();
   Reply reply;
   reply.message = "ok";
@@ -167,7 +167,7 @@ core::awaitable<void> LogTails::follow(std::shared_ptr<Tail> tail, Replica repli
   };
   auto reply = co_await replica.handler->handle(tail->request, core::CallContext::with_timeout(options_.open_timeout));
   if (!reply) co_return end(reply.error());
-  if (!reply.value().events) co_return end(core::internal("internal error", address + " answered no stream"));
+  if (!reply.value().events) co_return end(core::internal("internal error", address + " did not return a stream"));
   tail->replicas[address] = Tail::State::followed;
   if (!tail->begun) tail->tell("the logger at " + address + " is followed from now on");
   tail->changed.cancel();

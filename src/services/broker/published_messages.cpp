@@ -110,7 +110,7 @@ core::awaitable<Result<std::vector<core::Account>>> PublishedMessages::count(Cal
   FLEXI_CO_TRY(auto counts, co_await ports_.store.count(ports_.now() - options_.hold, within(context, kAskFor)));
   core::Account account{.book = "rabbitmq", .lines = {}};
   for (auto& count : counts) {
-    if (tracker_.is_blind() && count.old > 0) co_return core::unavailable("RabbitMQ does not say what waits there");
+    if (tracker_.is_blind() && count.old > 0) co_return core::unavailable("RabbitMQ does not report its backlog");
     const auto lost = std::min(tracker_.lost(count.action), count.old);
     const auto alive = count.under_way + count.gone;
     account.lines.push_back({.action = count.action, .way = std::string(core::to_string(core::Via::amqp)), .accepted = alive + count.dead,

@@ -28,8 +28,8 @@ asio::awaitable<void> wait_until(CallContext::Clock::time_point time) {
 PublishedNotes::PublishedNotes(const PublishedPorts& ports, runtime::TaskScope& scope)
     : ports_(ports), scope_(scope),
       unnoted_(ports_.metrics.counter("flexi_published_unnoted_total",
-                                      "Messages in RabbitMQ that could not be noted: receipts don't know them until they are stored")),
-      full_(ports_.metrics.counter("flexi_published_full_total", "Messages in RabbitMQ that were not noted because published.max_messages are under way")) {}
+                                      "Messages in RabbitMQ that could not be recorded: they have no receipt until they are stored")),
+      full_(ports_.metrics.counter("flexi_published_full_total", "Messages in RabbitMQ that were not recorded because published.max_messages was reached")) {}
 
 core::awaitable<void> PublishedNotes::add(Published message) {
   if (waiting_.fetch_add(1) >= kMostNotes) {

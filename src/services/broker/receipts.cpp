@@ -190,7 +190,7 @@ core::awaitable<Result<Reply>> ReceiptService::handle(core::Request request, cor
     co_await ask_all(id, action.value_or(""), search, context);
   }
   if (!search.best) {
-    if (!search.not_asked.empty()) co_return core::unavailable("the " + search.not_asked.front() + " can't be asked: " + search.why);
+    if (!search.not_asked.empty()) co_return core::unavailable("the " + search.not_asked.front() + " cannot be queried: " + search.why);
     if (context.expired()) co_return core::deadline_exceeded("the request was not answered in time");
     search.best = Receipt{.id = std::move(given), .action = action.value_or("")};
   }

@@ -104,8 +104,8 @@ TEST_F(ReceiptServiceTest, ACallersOwnKeyIsFoundAsTheCallerKnowsIt) {
 
 TEST_F(ReceiptServiceTest, WhoCannotBeAskedIsNamed) {
   logger.down = true;
-  EXPECT_EQ(state_of("x"), "unavailable: the logger can't be asked: it is down");
-  EXPECT_EQ(state_of("x", "admin"), "unavailable: the logger can't be asked: it is down");
+  EXPECT_EQ(state_of("x"), "unavailable: the logger cannot be queried: it is down");
+  EXPECT_EQ(state_of("x", "admin"), "unavailable: the logger cannot be queried: it is down");
   queue.put("x", Receipt::State::queued);
   EXPECT_THAT(state_of("x"), HasSubstr(R"("not_asked":["logger"])"));
   EXPECT_EQ(queue.asked.size(), 4u) << "the others are asked all the same";

@@ -19,7 +19,7 @@ using core::Result;
 
 namespace {
 
-core::Error not_understood(std::string_view who) { return core::internal("internal error", std::string(who) + " answered what is not understood"); }
+core::Error not_understood(std::string_view who) { return core::internal("internal error", std::string(who) + " sent an invalid response"); }
 
 core::Request ask(std::string_view action, std::string params) {
   core::Request request;
@@ -112,7 +112,7 @@ core::awaitable<Result<std::vector<core::Account>>> RemoteLedger::accounts(core:
   dom::array books;
   if (parser.parse(answer.value().data).get(ledger) || ledger["books"].get(books)) co_return not_understood(name_);
   // A part of the account is none: what is missing would look lost, or, where nothing else counts, as if it added up.
-  if (dom::array missing; !ledger["not_asked"].get(missing) && missing.size() != 0) co_return core::unavailable("a store of the " + name_ + " can't be asked");
+  if (dom::array missing; !ledger["not_asked"].get(missing) && missing.size() != 0) co_return core::unavailable("a store of the " + name_ + " cannot be queried");
   std::vector<core::Account> all;
   for (auto element : books) {
     dom::object book;

@@ -34,9 +34,9 @@ Broker::Route::~Route() = default;
 
 Broker::Route::Route(BrokerRoute route, const BrokerRoutes& routes) : route_(std::move(route)) {
   for (auto& way : route_.ways) {
-    if (way.via == Via::automatic) throw std::invalid_argument("a way of '" + route_.action + "' can't be auto");
+    if (way.via == Via::automatic) throw std::invalid_argument("a transport of '" + route_.action + "' can't be auto");
     auto& circuit = circuits_[way.via.number()];
-    if (circuit) throw std::invalid_argument("'" + route_.action + "' has two ways by " + quoted(way.via));
+    if (circuit) throw std::invalid_argument("'" + route_.action + "' has two entries for the transport " + quoted(way.via));
     circuit = std::make_shared<policies::Circuit>(routes.circuit);
     if (routes.board) figures_[way.via.number()] = &routes.board->add(route_.action, way.via, circuit, forbidden(way.via));
     ways_[way.via.number()] = make_chain({way.via}, way.via, routes);

@@ -83,7 +83,7 @@ core::awaitable<Result<Reply>> LabService::handle(core::Request request, core::C
   auto plan = read_plan(params->text, options_, ports_.check);
   if (!plan) co_return plan.error();
   if (running_.exchange(true)) {
-    auto error = core::overloaded("a race is running: one at a time, or each would measure the other");
+    auto error = core::overloaded("a comparison is already running: run one at a time, so that they do not affect each other");
     error.retry_after = std::chrono::seconds(1);
     co_return error;
   }

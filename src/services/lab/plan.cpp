@@ -39,11 +39,11 @@ Result<std::vector<Via>> read_ways(const JsonObject& params) {
   std::vector<Via> ways;
   for (auto& name : *names) {
     const auto via = core::via_from(name);
-    if (!via || *via == Via::automatic) return core::invalid_argument("ways must be some of " + core::list_vias());
+    if (!via || *via == Via::automatic) return core::invalid_argument("ways must be chosen from " + core::list_vias());
     if (std::find(ways.begin(), ways.end(), *via) != ways.end()) return core::invalid_argument("ways has " + name + " twice");
     ways.push_back(*via);
   }
-  if (ways.empty()) return core::invalid_argument("ways must name one at least");
+  if (ways.empty()) return core::invalid_argument("ways must name at least one transport");
   return ways;
 }
 

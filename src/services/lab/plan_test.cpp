@@ -38,7 +38,7 @@ TEST(LabPlan, WhatIsWrongIsNamedAndALimitWithItsOption) {
   const std::pair<const char*, const char*> wrong[] = {
       {R"({"ways":[]})", "ways"},
       {R"({"ways":["http","http"]})", "http twice"},
-      {R"({"ways":["auto"]})", "ways must be some of"},
+      {R"({"ways":["auto"]})", "ways must be chosen from"},
       {R"({"ways":"http"})", "ways must be an array"},
       {R"({"payload":{"name":"n"}})", "payload: data is required"},
       {R"({"payload":{"name":"forbidden","data":""}})", "payload: name must not be that"},

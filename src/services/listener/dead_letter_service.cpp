@@ -126,7 +126,7 @@ core::awaitable<Result<Reply>> DeadLetterService::all(core::Request request, cor
   FLEXI_CO_TRY(auto before, params.string("before"));
   FLEXI_CO_TRY(auto reason, params.string("reason"));
   if (auto known = params.nothing_unknown(); !known) co_return known.error();
-  if (!all.value_or(false)) co_return core::invalid_argument("all must be true; for one letter give its id instead");
+  if (!all.value_or(false)) co_return core::invalid_argument("all must be true; for one dead letter, give its id instead");
   core::DeadLetterSweep sweep;
   sweep.fate = request.action == core::actions::kDlqReplay ? core::DeadLetterSweep::Fate::replay : core::DeadLetterSweep::Fate::discard;
   sweep.action = action.value_or("");

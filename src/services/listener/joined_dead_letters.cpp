@@ -27,7 +27,7 @@ core::awaitable<Result<DeadLetterPage>> JoinedDeadLetters::list(unsigned limit, 
     const auto slash = std::min(cursor.find('/'), cursor.size());
     const auto [end, ec] = std::from_chars(cursor.data(), cursor.data() + slash, place);
     if (slash == cursor.size() || ec != std::errc() || end != cursor.data() + slash || place >= places_.size())
-      co_return core::invalid_argument("cursor: not one that a page of dead letters ended with");
+      co_return core::invalid_argument("cursor must be the `next` of an earlier page of dead letters");
     cursor.erase(0, slash + 1);
   }
   DeadLetterPage page;

@@ -68,7 +68,7 @@ void select_newest(std::vector<MergeInput>& inputs, unsigned limit) {
 core::awaitable<Result<DeadLetterPage>> list_merged(std::vector<std::reference_wrapper<core::DeadLetters>> stores, unsigned limit, std::string cursor,
                                                     core::CallContext context) {
   std::vector<MergeInput> inputs(stores.size());
-  if (!cursor.empty() && !decode_cursors(cursor, inputs)) co_return core::invalid_argument("cursor: not one that a page of dead letters ended with");
+  if (!cursor.empty() && !decode_cursors(cursor, inputs)) co_return core::invalid_argument("cursor must be the `next` of an earlier page of dead letters");
   for (std::size_t i = 0; i < stores.size(); ++i) {
     if (!inputs[i].cursor) continue;
     FLEXI_CO_TRY(inputs[i].page, co_await stores[i].get().list(limit, *inputs[i].cursor, context));

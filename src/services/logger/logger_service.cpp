@@ -127,7 +127,7 @@ Result<core::LogRecord> record_of(core::Request& request, CallContext& context) 
 
 Result<void> check_log(const core::Payload& payload) {
   auto* entry = payload.get_if<core::LogEntry>();
-  if (!entry) return core::invalid_argument("log must hold name and data");
+  if (!entry) return core::invalid_argument("log must contain name and data");
   if (entry->name.empty()) return core::invalid_argument("name must not be empty");
   for (auto& field : core::kLogTexts) {
     const auto& text = entry->*field.text;

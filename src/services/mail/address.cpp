@@ -188,7 +188,7 @@ core::Result<std::vector<Address>> parse_address_list(std::string_view field, st
     const auto one = take_one(rest);
     if (without_separators(with_plain_blanks(one)).empty()) continue;
     if (addresses.size() == kMaxRecipients)
-      return core::invalid_argument(std::string(field) + " may hold at most " + std::to_string(kMaxRecipients) + " addresses");
+      return core::invalid_argument(std::string(field) + " may contain at most " + std::to_string(kMaxRecipients) + " addresses");
     FLEXI_TRY(auto address, parse_address(field, one));
     addresses.push_back(std::move(address));
   }

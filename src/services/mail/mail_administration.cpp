@@ -100,7 +100,7 @@ Reply page_of(const auto& page, auto write) {
 }
 
 core::Error no_copy(std::string_view what) {
-  return core::unimplemented("mails go by SMTP here and no copy is kept: there is nothing to " + std::string(what));
+  return core::unimplemented("mails are sent by SMTP and no copy is kept: there is nothing to " + std::string(what));
 }
 
 bool is_missing(const auto& result) { return !result && result.error().kind == core::ErrorKind::not_found; }

@@ -59,7 +59,7 @@ core::Result<Addresses> read_addresses(const core::Mail& mail) {
     FLEXI_TRY(all.bcc, parse_address_list("bcc", mail.bcc));
   }
   if (all.to.size() + all.cc.size() + all.bcc.size() > kMaxRecipients)
-    return core::invalid_argument("to, cc and bcc may hold at most " + std::to_string(kMaxRecipients) + " addresses together");
+    return core::invalid_argument("to, cc and bcc may contain at most " + std::to_string(kMaxRecipients) + " addresses together");
   if (!mail.reply_to.empty()) {
     FLEXI_TRY(all.reply_to, parse_address("reply_to", mail.reply_to));
     // The envelope does not name it, so no server is asked whether it takes such a header.
@@ -76,12 +76,12 @@ core::Result<Addresses> check_content(const core::Mail& mail) {
     return core::invalid_argument("template must be a template's name: letters, digits, - and _");
   FLEXI_TRY(check_template_data(mail.data));
   if (mail.attachments.size() > MailService::kMaxAttachments)
-    return core::invalid_argument("attachments may hold at most " + std::to_string(MailService::kMaxAttachments) + " files");
+    return core::invalid_argument("attachments may contain at most " + std::to_string(MailService::kMaxAttachments) + " files");
   std::set<std::string_view> inline_ids;
   for (std::size_t i = 0; i < mail.attachments.size(); ++i) {
     FLEXI_TRY(check_attachment(mail.attachments[i], i));
     if (const auto id = content_id_of(mail.attachments[i]); !id.empty() && !inline_ids.insert(id).second)
-      return core::invalid_argument("attachments[" + std::to_string(i) + "].content_id is another attachment's, too");
+      return core::invalid_argument("attachments[" + std::to_string(i) + "].content_id is already used by another attachment");
   }
   return addresses;
 }
@@ -125,7 +125,7 @@ awaitable<void> wait_until(CallContext::Clock::time_point time) {
 
 core::Result<void> check_mail(const core::Payload& payload) {
   auto* mail = payload.get_if<core::Mail>();
-  if (!mail) return core::invalid_argument("mail must hold to, subject and message");
+  if (!mail) return core::invalid_argument("mail must contain to, subject and message");
   FLEXI_TRY(check_content(*mail));
   return core::ok();
 }

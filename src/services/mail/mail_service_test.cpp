@@ -321,14 +321,14 @@ TEST_F(MailServiceTest, WhatGoesWithAMailIsChecked) {
   for (auto name : {"", "/etc/passwd", "..\\x", "..", ".", "a\tb", "a\x7f"}) EXPECT_EQ(attached({name, "", ""}), "attachments[1].name must be a file's name, without a path") << name;
   EXPECT_EQ(attached({"a\r\nX: y", "", ""}), "attachments[1].name must not contain line breaks or NUL");
   for (auto type : {"text", "text/", "/plain", "text/plain\r\nX: y", "text/pl ain", "text/plain;", "text/plain; x", "text/plain; a=b;c", "text/plain; a=\"b", "text/plain; a=\"b\"c"})
-    EXPECT_EQ(attached({"a", type, ""}), "attachments[1].content_type must be one, e.g. application/pdf") << type;
+    EXPECT_EQ(attached({"a", type, ""}), "attachments[1].content_type must be a media type, e.g. application/pdf") << type;
   EXPECT_NE(attached({"a", "Message/rfc822", ""}).find("must not be message/"), std::string::npos);
   EXPECT_TRUE(send(with([](auto& m) { m.attachments = {{"a", "text/plain; charset=utf-8; format=flowed", ""}}; })));
   EXPECT_TRUE(send(with([](auto& m) { m.attachments = {{"a", "text/plain; charset=\"utf-8\"; name=\"a \\\"b\\\"; c.txt\"", ""}}; })));
   EXPECT_EQ(attached({"a", "", "", "a b"}).rfind("attachments[1].content_id must be", 0), 0u);
   EXPECT_EQ(attached({"a", "", "", "<>"}).rfind("attachments[1].content_id must be", 0), 0u);
   EXPECT_EQ(attached({"a", "", "", "a\r\nX: y"}).rfind("attachments[1].content_id must be", 0), 0u);
-  EXPECT_EQ(field(with([&](auto& m) { m.attachments = {{"a", "", "", "logo"}, {"b", "", "", "<logo>"}}; })), "attachments[1].content_id is another attachment's, too");
+  EXPECT_EQ(field(with([&](auto& m) { m.attachments = {{"a", "", "", "logo"}, {"b", "", "", "<logo>"}}; })), "attachments[1].content_id is already used by another attachment");
 }
 
 TEST_F(MailServiceTest, AnUnknownTemplateIsNamedByTheService) {
@@ -364,7 +364,7 @@ TEST_F(MailServiceTest, WhereMailsGoBySmtpTheLedgerAnswers) {
   for (const char* action : {"mails.delete", "mails.release"}) {
     auto refused = administer(action, R"({"id":"one"})");
     EXPECT_EQ(refused.error().kind, ErrorKind::unimplemented) << action;
-    EXPECT_NE(refused.error().message.find("mails go by SMTP here and no copy is kept"), std::string::npos);
+    EXPECT_NE(refused.error().message.find("mails are sent by SMTP and no copy is kept"), std::string::npos);
   }
   EXPECT_TRUE(administer("mails.release", R"({"id":"caught"})"));
   EXPECT_TRUE(administer("mails.delete", R"({"id":"caught"})"));

@@ -187,13 +187,13 @@ TEST_F(TemplateFolder, DataThatATemplateCanNotShowIsNamed) {
     return refused ? std::string() : refused.error().message;
   };
   EXPECT_EQ(wrong("[1]"), "data must be a JSON object with the template's values");
-  EXPECT_EQ(wrong(R"({"a b":1})"), "data: 'a b' is no name of a template's variable: use letters, digits and _");
-  EXPECT_EQ(wrong(R"({"a":[[1]]})"), "data: a must not hold arrays: use objects");
+  EXPECT_EQ(wrong(R"({"a b":1})"), "data: 'a b' is not a valid template variable name: use letters, digits and _");
+  EXPECT_EQ(wrong(R"({"a":[[1]]})"), "data: a must not contain arrays: use objects");
   EXPECT_EQ(wrong(R"({"a":{"a":{"a":{"a":{"a":1}}}}})"), "data must be at most 4 objects deep");
-  EXPECT_EQ(wrong(R"({"a":"\u0000"})"), "data: a must not hold a NUL character");
+  EXPECT_EQ(wrong(R"({"a":"\u0000"})"), "data: a must not contain a NUL character");
   std::string many = "1";
   for (std::size_t i = 0; i < kMaxTemplateValues; ++i) many += ",1";
-  EXPECT_EQ(wrong("{\"a\":[" + many + "]}"), "data must hold at most 1000 values");
+  EXPECT_EQ(wrong("{\"a\":[" + many + "]}"), "data must contain at most 1000 values");
   // 300 in 300 in 300 sections of 1 KiB: bounded, not tried.
   std::string some = "{}";
   for (int i = 1; i < 300; ++i) some += ",{}";

@@ -88,10 +88,10 @@ core::Result<void> check_attachment(const core::Attachment& attachment, std::siz
   const auto id = content_id_of(attachment);
   const bool plain_id = std::all_of(id.begin(), id.end(), [](char c) { return c > 0x20 && c < 0x7f && c != '<' && c != '>'; });
   if (!plain_id || id.size() > 255 || (id.empty() && !attachment.content_id.empty()))
-    return core::invalid_argument(field + ".content_id must be a name for <img src=\"cid:…\">: letters, digits and signs, without blanks");
+    return core::invalid_argument(field + ".content_id must be a name for <img src=\"cid:…\">: letters, digits and punctuation, without spaces");
   const auto& type = attachment.content_type;
   if (type.empty()) return core::ok();
-  if (!is_content_type(type)) return core::invalid_argument(field + ".content_type must be one, e.g. application/pdf");
+  if (!is_content_type(type)) return core::invalid_argument(field + ".content_type must be a media type, e.g. application/pdf");
   for (auto composite : {"multipart/", "message/"})
     if (begins_with_any_case(type, composite))
       return core::invalid_argument(field + ".content_type must not be " + composite + "…: send it as application/octet-stream");

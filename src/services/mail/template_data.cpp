@@ -30,7 +30,7 @@ class Filler {
     if (depth > kMaxTemplateDepth) return core::invalid_argument("data must be at most " + std::to_string(kMaxTemplateDepth) + " objects deep");
     for (auto field : values) {
       const auto name = std::string(std::string_view(field.unescaped_key()));
-      if (!is_name(name)) return core::invalid_argument("data: '" + shown(name) + "' is no name of a template's variable: use letters, digits and _");
+      if (!is_name(name)) return core::invalid_argument("data: '" + shown(name) + "' is not a valid template variable name: use letters, digits and _");
       scope.names.push_back(name);
       FLEXI_TRY(value(scope, name, field.value(), depth));
     }
@@ -39,7 +39,7 @@ class Filler {
 
  private:
   core::Result<void> count() {
-    if (++count_ > kMaxTemplateValues) return core::invalid_argument("data must hold at most " + std::to_string(kMaxTemplateValues) + " values");
+    if (++count_ > kMaxTemplateValues) return core::invalid_argument("data must contain at most " + std::to_string(kMaxTemplateValues) + " values");
     return core::ok();
   }
 
@@ -55,7 +55,7 @@ class Filler {
       case ondemand::json_type::number: break;
       case ondemand::json_type::string: {
         const std::string_view text = element.get_string();
-        if (text.find('\0') != text.npos) return core::invalid_argument("data: " + shown(name) + " must not hold a NUL character");
+        if (text.find('\0') != text.npos) return core::invalid_argument("data: " + shown(name) + " must not contain a NUL character");
         scope.values[name] = text;
         if (!text.empty()) show(scope, name);
         return core::ok();
@@ -76,7 +76,7 @@ class Filler {
     for (ondemand::value element : array) {
       auto& round = rounds.emplace_back();
       const ondemand::json_type type = element.type();
-      if (type == ondemand::json_type::array) return core::invalid_argument("data: " + shown(name) + " must not hold arrays: use objects");
+      if (type == ondemand::json_type::array) return core::invalid_argument("data: " + shown(name) + " must not contain arrays: use objects");
       if (type != ondemand::json_type::object) {
         FLEXI_TRY(value(round, std::string(kItem), element, depth));
         continue;

@@ -11,7 +11,7 @@ void JournalOptions::describe(runtime::OptionVisitor& v) {
           {.secret = true, .audience = runtime::kEveryday});
   v.field("lease", lease, "How long a process may be silent before others take over its sources and destinations",
           {.least = std::chrono::seconds(2), .most = std::chrono::minutes(10)});
-  v.field("connections", connections, "The most connections of one process, besides the one for its heartbeat", {.least = 1, .most = 64});
+  v.field("connections", connections, "Maximum connections per process, besides the one for its heartbeat", {.least = 1, .most = 64});
   v.field("host", host, "The machine that this process's files and listening sources belong to; empty: its host name");
 }
 

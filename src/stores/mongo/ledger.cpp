@@ -73,7 +73,7 @@ Result<void> Ledger::find_book(Session& session) {
     if (inserted.failure) return inserted.failure->error;
     FLEXI_TRY(read());  // somebody else's, where that was first
   }
-  if (found.empty()) return core::unavailable("MongoDB's ledger can't be read", "no book in " + collection_);
+  if (found.empty()) return core::unavailable("MongoDB's ledger can't be read", "no ledger document in " + collection_);
   std::lock_guard lock(mutex_);
   book_ = std::move(found);
   return core::ok();

@@ -79,7 +79,7 @@ Failure failure_of(const bson_error_t& error) {
     case MONGOC_ERROR_STREAM:
       if (code == MONGOC_ERROR_STREAM_CONNECT || code == MONGOC_ERROR_STREAM_NAME_RESOLUTION || code == MONGOC_ERROR_STREAM_NOT_ESTABLISHED)
         return {core::unavailable("MongoDB can't be reached", std::move(words)), 0, true};
-      return {maybe_sent(core::unavailable("the connection to MongoDB broke, it may have been stored or not", std::move(words))), 0, false};
+      return {maybe_sent(core::unavailable("the connection to MongoDB broke, it may or may not have been stored", std::move(words))), 0, false};
     case MONGOC_ERROR_CLIENT:
       if (code == MONGOC_ERROR_CLIENT_AUTHENTICATE) return refused_by_server(codes::kAuthenticationFailed, std::move(words));
       return {core::unavailable("MongoDB can't be used", std::move(words)), 0, true};
@@ -93,7 +93,7 @@ Failure failure_of(const bson_error_t& error) {
       if (code == MONGOC_ERROR_COMMAND_INVALID_ARG) return {core::internal("internal error", std::move(words)), 0, false};
       return refused_by_server(code, std::move(words));
     case MONGOC_ERROR_WRITE_CONCERN:
-      return {maybe_sent(core::unavailable("MongoDB did not confirm in time that its majority has it", std::move(words))), code, false};
+      return {maybe_sent(core::unavailable("a majority of MongoDB's members did not confirm the write in time", std::move(words))), code, false};
     default: return refused_by_server(code, std::move(words));
   }
 }
@@ -103,11 +103,11 @@ core::Error refused_document(int code, const std::string& said) {
   std::string words = "MongoDB says " + std::to_string(code) + ": " + said;
   switch (code) {
     case codes::kTooLarge:
-    case codes::kKeyTooLong: return core::invalid_argument("the entry is larger than MongoDB takes", std::move(words));
+    case codes::kKeyTooLong: return core::invalid_argument("the entry is larger than MongoDB allows", std::move(words));
     case codes::kValidation: return core::invalid_argument("the entry does not pass the validation of MongoDB's collection", std::move(words));
     case codes::kDuplicate: return core::invalid_argument("the entry violates a unique index of MongoDB's collection", std::move(words));
     case codes::kBadValue:
-    case codes::kInvalidBson: return core::invalid_argument("MongoDB does not take this entry", std::move(words));
+    case codes::kInvalidBson: return core::invalid_argument("MongoDB refuses this entry", std::move(words));
     default: return refused_by_server(code, said).error;
   }
 }
@@ -241,7 +241,7 @@ Inserted Session::insert(const std::string& collection, const std::vector<Bson>&
   const bool concern_failed = !is_empty_list(reply, "writeConcernErrors");
   const bool beside_documents = error.domain != MONGOC_ERROR_SERVER && error.domain != MONGOC_ERROR_COLLECTION;
   if (concern_failed) {
-    result.failure = Failure{maybe_sent(core::unavailable("MongoDB did not confirm in time that its majority has it", error.message)), static_cast<int>(error.code), false};
+    result.failure = Failure{maybe_sent(core::unavailable("a majority of MongoDB's members did not confirm the write in time", error.message)), static_cast<int>(error.code), false};
   } else if (result.refused.empty() || beside_documents) {
     result.failure = failure_of(error);
   }

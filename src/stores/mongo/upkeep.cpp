@@ -98,7 +98,7 @@ void Upkeep::watch() {
       if (!parts_.health.well()) {
         up_since_ = Clock::now().time_since_epoch().count();
         parts_.health.up();
-        parts_.log.info("MongoDB is there", {{"database", parts_.options.database}, {"collection", parts_.options.collection}});
+        parts_.log.info("MongoDB is available", {{"database", parts_.options.database}, {"collection", parts_.options.collection}});
       }
     } else {
       session.reset();

@@ -113,14 +113,14 @@ void Writer::store(Batch& batch) {
   }
   if (todo.empty()) return;
   if (parts_.health.well() && !parts_.ledger.kept()) {
-    parts_.health.down(core::unavailable("MongoDB's ledger must be looked at first", "this process was away for too long"));
+    parts_.health.down(core::unavailable("MongoDB's ledger must be read first", "this process was disconnected for too long"));
     parts_.look();
   }
   if (!parts_.health.well()) return fail(todo, {parts_.health.why(), 0, false});
   auto session = parts_.server.session();
   if (auto found = find_originals(session, todo); !found) return fail(todo, {found.error(), session.code(), session.unreachable()});
   for (int round = 0; !todo.empty() && round < kRounds; ++round) todo = look_up(session, insert(session, todo));
-  fail(todo, {core::unavailable("MongoDB has no place for the entry", "its _id is taken, and what took it is not found"), 0, false});
+  fail(todo, {core::unavailable("MongoDB has no free _id for the entry", "its _id is in use, but the conflicting document was not found"), 0, false});
   count_repeats(session, batch);
 }
 
@@ -217,7 +217,7 @@ std::vector<Writer::Entry*> Writer::look_up(Session& session, const std::vector<
       auto& entry = *at->second;
       if (entry.original || is_message(there, entry.record.id)) compare(entry, there);
       else if (++entry.attempt < kPlaces) again.push_back(&entry);
-      else entry.result = core::unavailable("MongoDB has no place for the entry", "all its _ids are taken by others");
+      else entry.result = core::unavailable("MongoDB has no free _id for the entry", "all its candidate _ids are in use");
     }
     return Next::more;
   });

@@ -172,7 +172,7 @@ Result<Position> parse_cursor(std::string_view cursor) {
     auto seq = std::from_chars(read.ptr + 1, end, position.seq);
     if (seq.ec == std::errc() && seq.ptr == end) return position;
   }
-  return core::invalid_argument("cursor is not one: pass the `next` of the page before");
+  return core::invalid_argument("cursor must be the `next` of an earlier page");
 }
 
 class PostgresSentMails final : public core::SentMails {
@@ -192,7 +192,7 @@ class PostgresSentMails final : public core::SentMails {
     if (!rows) co_return rows.error();
     if (rows.value()[0].size() == 1) co_return MailClaim{.token = rows.value()[0].integer(0, 0)};
     const auto& there = rows.value()[1];
-    if (there.size() == 0) co_return core::internal("internal error", "a mail's row is neither new nor there");
+    if (there.size() == 0) co_return core::internal("internal error", "a mail's row could be neither inserted nor found");
     if (there.bytes(0, 0) != digest) co_return core::conflict("this id was used for another mail");
     if (there.integer(0, 1) == sent_) co_return MailClaim{.sent_before = true, .refused = runtime::read_refused(there.text(0, 3))};
     co_return held_by_another(there.integer(0, 2));
@@ -280,7 +280,7 @@ class PostgresSentMails final : public core::SentMails {
   }
 
   awaitable<Result<core::KnownIds>> known(std::vector<MessageId> ids, CallContext context) override {
-    if (ids.size() > core::KnownIds::kMost) co_return core::invalid_argument("too many ids in one question");
+    if (ids.size() > core::KnownIds::kMost) co_return core::invalid_argument("too many ids in one request");
     std::vector<std::string> asked;
     for (auto& id : ids) asked.push_back(id.str());
     core::KnownIds known;

@@ -23,7 +23,7 @@ struct PostgresSettings {
       .setting = "postgres.dsn (DSN)",
       .variables = "DSN (FLEXI_POSTGRES_DSN)",
       .dump = "pg_dump",
-      .connecting = "the database is being connected"};
+      .connecting = "still connecting to the database"};
   std::string& url() { return postgres.dsn; }
   const std::string& url() const { return postgres.dsn; }
   /// Whether `text` is the DSN of one.

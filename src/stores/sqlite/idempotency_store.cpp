@@ -32,7 +32,7 @@ Result<Seen> remember_in(Connection& connection, std::string_view action, std::s
   if (connection.changes() == 1) return Seen::first;
   auto select = connection.use("SELECT digest FROM idempotency_keys WHERE action = ?1 AND id = ?2");
   FLEXI_TRY(auto found, select.bind(1, action).bind(2, id).step());
-  if (!found) return core::internal("internal error", "an idempotency key is neither there nor could it be inserted");
+  if (!found) return core::internal("internal error", "an idempotency key could be neither inserted nor found");
   if (select.text_view(0) == digest) return Seen::again;
   return core::conflict("this id was used before with another payload");
 }

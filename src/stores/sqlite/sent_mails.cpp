@@ -216,7 +216,7 @@ Result<Position> parse_cursor(std::string_view cursor) {
     auto seq = std::from_chars(time.ptr + 1, end, position.seq);
     if (seq.ec == std::errc() && seq.ptr == end) return position;
   }
-  return core::invalid_argument("cursor is not one: pass the `next` of the page before");
+  return core::invalid_argument("cursor must be the `next` of an earlier page");
 }
 
 Result<core::SentMailPage> read_page(Connection& connection, Position after, unsigned limit) {

@@ -243,7 +243,7 @@ void without_case(sqlite3_context* context, int, sqlite3_value** values) {
 
 core::Result<void> add_functions(Connection& connection) {
   const int code = ::sqlite3_create_function_v2(connection.handle(), "flexi_without_case", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC, nullptr, without_case, nullptr, nullptr, nullptr);
-  if (code != SQLITE_OK) return connection.error(code, "a function of its own");
+  if (code != SQLITE_OK) return connection.error(code, "registering an SQL function");
   return core::ok();
 }
 

@@ -128,7 +128,7 @@ class Bulk {
       result.emplace(std::move(late));
     }
     running_.erase(entry);
-    if (*result && result->value().events) result.emplace(core::invalid_argument("the action " + asking.action + " goes on: call Actions.Follow"));
+    if (*result && result->value().events) result.emplace(core::invalid_argument("the action " + asking.action + " returns a stream: call Actions.Follow"));
     acknowledge(sequence, size, asking, std::move(*result));
   }
 

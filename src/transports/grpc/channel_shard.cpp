@@ -21,7 +21,7 @@ constexpr std::chrono::hours kLongestKeepAlive{2};
 constexpr std::size_t kMaxUnpacked = std::size_t(1) << 30;  // it was ours when it was packed
 constexpr std::size_t kMaxOldPeers = 32;  // addresses without a connection that are remembered
 
-core::Error too_late() { return core::deadline_exceeded("the request's time was over before it was sent"); }
+core::Error too_late() { return core::deadline_exceeded("the request's deadline passed before it was sent"); }
 
 ClientResult unsent(const core::Error& error) {
   ClientResult result;
@@ -193,7 +193,7 @@ core::awaitable<core::Result<ClientConnection*>> ChannelShard::acquire(core::Cal
     turn.reset();
     if (auto* connection = peer.at_hand()) co_return connection;
     if (waiting_ >= static_cast<std::size_t>(shared_.options.max_waiting)) {
-      auto error = core::overloaded("too many requests wait for the service");
+      auto error = core::overloaded("too many requests are waiting for the service");
       error.retry_after = std::chrono::seconds(1);
       co_return error;
     }

@@ -117,7 +117,7 @@ void ClientCall::peer_finished() {
     if (in_.in_message()) return conclude({Code::internal, "the answer ended within a message", {}}, core::Sent::maybe);
     if (bad_metadata_) return conclude({Code::internal, "the answer's metadata was not understood", {}}, core::Sent::maybe);
     if (start_.unary) {
-      if (in_.messages() != 1) return conclude({Code::internal, "a call wants one answer, not " + std::to_string(in_.messages()), {}}, core::Sent::maybe);
+      if (in_.messages() != 1) return conclude({Code::internal, "a unary call requires one response, not " + std::to_string(in_.messages()), {}}, core::Sent::maybe);
       auto message = unpack(in_.take());
       if (!message) return conclude(to_status(message.error()), core::Sent::maybe);
       result_.message = std::move(message.value());

@@ -29,7 +29,7 @@ Message& reused() {
 
 core::Result<void> check_text(std::string_view prefix, std::string_view name, const std::string& text) {
   if (text.find('\0') == text.npos) return core::ok();
-  return core::invalid_argument(std::string(prefix).append(name).append(" must not hold a NUL character"));
+  return core::invalid_argument(std::string(prefix).append(name).append(" must not contain a NUL character"));
 }
 
 core::Result<core::Via> via_of(v1::Via via) {
@@ -62,7 +62,7 @@ core::Result<core::Payload> take_handle_payload(v1::HandleRequest& message, std:
     case v1::HandleRequest::kJson: return payload_from_json(message.action(), message.json(), ignored);
     case v1::HandleRequest::PAYLOAD_NOT_SET: break;
   }
-  if (core::find_action(message.action())) return core::invalid_argument("the action " + message.action() + " wants its payload");
+  if (core::find_action(message.action())) return core::invalid_argument("the action " + message.action() + " requires a payload");
   return core::Payload(core::Json{});
 }
 

@@ -123,7 +123,7 @@ TEST(GrpcPayloads, WhatIsNoMessageOrNoTextIsRefused) {
   }
   v1::Email mail;
   mail.set_subject("a\0b"s);
-  EXPECT_EQ(take_payload(mail, "mail.").error().message, "mail.subject must not hold a NUL character");
+  EXPECT_EQ(take_payload(mail, "mail.").error().message, "mail.subject must not contain a NUL character");
 }
 
 TEST(GrpcReplies, AnAccountIsTypedAndJson) {
@@ -165,7 +165,7 @@ TEST(GrpcBulk, WhatIsWrongWithOneMessageFailsItAlone) {
   read = read_numbered_log(log.SerializeAsString());
   ASSERT_TRUE(read);
   EXPECT_EQ(read.value().own.id, "key");
-  EXPECT_EQ(read.value().request.error().message, "entry.name must not hold a NUL character");
+  EXPECT_EQ(read.value().request.error().message, "entry.name must not contain a NUL character");
   EXPECT_FALSE(read_numbered_log("\xff"));
 }
 

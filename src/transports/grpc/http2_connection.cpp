@@ -217,7 +217,7 @@ core::awaitable<void> Http2Connection::pump() {
     const auto used = nghttp2_session_mem_recv(session_, in_.data(), got);
     if (used < 0) {
       // Nothing that it says after this is understood. What nghttp2 ends by itself it has queued a GOAWAY for.
-      if (used == NGHTTP2_ERR_FLOODED) refuse(NGHTTP2_ENHANCE_YOUR_CALM, "too many frames wait for their answer");
+      if (used == NGHTTP2_ERR_FLOODED) refuse(NGHTTP2_ENHANCE_YOUR_CALM, "too many frames are awaiting acknowledgement");
       else if (used == NGHTTP2_ERR_BAD_CLIENT_MAGIC) refuse(NGHTTP2_PROTOCOL_ERROR, "this is not HTTP/2");
       else refuse(NGHTTP2_INTERNAL_ERROR, nghttp2_strerror(static_cast<int>(used)));
     }
@@ -344,7 +344,7 @@ void Http2Connection::tick(Time now) {
   if (now >= end_at_) return give_up("it did not close");
   if (writing_ && now - writing_since_ > options_.write_timeout) return give_up("the peer does not read");
   if (!peer_settings_) {
-    if (now - began_ > options_.handshake_timeout) give_up("no SETTINGS came");
+    if (now - began_ > options_.handshake_timeout) give_up("no SETTINGS frame was received");
     return;
   }
   if (closing_) return;

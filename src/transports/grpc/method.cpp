@@ -8,7 +8,7 @@ namespace flexi::transports::grpc {
 
 namespace {
 [[noreturn]] void abort_twice(const std::string& path) {
-  std::fprintf(stderr, "bug: gRPC method '%s' is there twice\n", path.c_str());
+  std::fprintf(stderr, "bug: gRPC method '%s' is registered twice\n", path.c_str());
   std::abort();
 }
 }  // namespace

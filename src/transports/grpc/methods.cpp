@@ -118,7 +118,7 @@ core::awaitable<UnaryAnswer> answer(const Surface& surface, ServerCall& call, Ha
   if (!reply) {
     result.status = refuse(surface, call, asking, reply.error());
   } else if (reply.value().events) {
-    result.status = refuse(surface, call, asking, core::invalid_argument("the action " + asking.action + " goes on: call Actions.Follow"));
+    result.status = refuse(surface, call, asking, core::invalid_argument("the action " + asking.action + " returns a stream: call Actions.Follow"));
   } else {
     result.message = write(call, std::move(reply.value()), asking);
   }

@@ -72,7 +72,7 @@ void answer(const std::vector<std::string>& services, const Request& request, Re
       return;
     case Request::MESSAGE_REQUEST_NOT_SET: break;
   }
-  fail(Code::invalid_argument, "the request asks for nothing that is known here", response);
+  fail(Code::invalid_argument, "this kind of reflection request is not supported", response);
 }
 
 template <class Request, class Response>

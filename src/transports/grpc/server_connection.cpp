@@ -156,7 +156,7 @@ core::awaitable<void> ServerConnection::run_unary(ServerStream* stream, asio::ca
 core::awaitable<void> ServerConnection::run_stream(ServerStream* stream, asio::cancellation_signal* signal) {
   co_await asio::this_coro::throw_if_cancelled(false);
   if (stream->context().expired()) {
-    stream->finish(Status{Code::deadline_exceeded, "the request's time was over before it was handled", {}});
+    stream->finish(Status{Code::deadline_exceeded, "the request's deadline passed before it was handled", {}});
   } else {
     stream->signal_ = signal;
     try {

@@ -21,7 +21,7 @@ core::awaitable<Status> run_follow(const Surface& surface, ServerCall& call, Han
   asking.trace = call.context().trace;
   auto bytes = co_await call.read();
   if (!bytes) co_return to_status(bytes.error());
-  if (!bytes.value()) co_return status_with_details(core::invalid_argument("no request came"));
+  if (!bytes.value()) co_return status_with_details(core::invalid_argument("no request was received"));
   v1::CallRequest proto;
   if (auto read = parse(proto, *bytes.value()); !read) co_return status_with_details(read.error());
   auto request = take_call(proto);

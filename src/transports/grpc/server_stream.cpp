@@ -81,7 +81,7 @@ void ServerStream::headers_done() {
     return refuse({Code::resource_exhausted, "the header is over the limit of " + std::to_string(options.max_header_bytes) + " bytes"});
   if (!post_) return refuse_http("405", "This is a gRPC server: calls are POST.\n");
   if (!grpc_) return refuse_http("415", "This is a gRPC server: Content-Type must be application/grpc.\n");
-  if (!te_) return refuse({Code::internal, "te: trailers is missing: something on the way does not speak gRPC"});
+  if (!te_) return refuse({Code::internal, "te: trailers is missing: a proxy may not support gRPC"});
   if (bad_timeout_) return refuse({Code::invalid_argument, "grpc-timeout must be up to eight digits and one of H M S m u n"});
   if (bad_metadata_) return refuse({Code::invalid_argument, "metadata of a -bin key must be base64"});
   if (encoding_ == Encoding::unknown) return refuse({Code::unimplemented, "grpc-encoding must be identity or gzip"});
@@ -187,7 +187,7 @@ core::awaitable<core::Result<std::optional<std::string>>> ServerStream::read() {
     auto start = [this](std::shared_ptr<Completion<void>> waiter) { reader_ = std::move(waiter); };
     auto woken = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("the call was cancelled"));
     reader_.reset();
-    if (!woken) co_return context_.expired() ? core::deadline_exceeded("the call's time is over") : woken.error();
+    if (!woken) co_return context_.expired() ? core::deadline_exceeded("the call's deadline has passed") : woken.error();
   }
 }
 
@@ -210,14 +210,14 @@ core::awaitable<core::Result<void>> ServerStream::write(std::string message) {
     auto start = [this](std::shared_ptr<Completion<void>> waiter) { writer_ = std::move(waiter); };
     auto woken = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("the call was cancelled"));
     writer_.reset();
-    if (!woken) co_return context_.expired() ? core::deadline_exceeded("the call's time is over") : woken.error();
+    if (!woken) co_return context_.expired() ? core::deadline_exceeded("the call's deadline has passed") : woken.error();
   }
   if (over()) co_return over_error();
   co_return core::ok();
 }
 
 core::Error ServerStream::over_error() const {
-  if (context_.expired()) return core::deadline_exceeded("the call's time is over");
+  if (context_.expired()) return core::deadline_exceeded("the call's deadline has passed");
   return core::cancelled("the call is over");
 }
 
@@ -364,7 +364,7 @@ void ServerStream::on_time(Http2Connection::Time now) {
   }
   // Half a message is memory that somebody else could use. One behind whole ones is not late: its sender is held back.
   if (!over() && in_.in_message() && in_.messages() == 0 && now - message_since_ > connection_.options().message_timeout) {
-    finish_over_method({Code::deadline_exceeded, "a message did not come to its end in time", {}});
+    finish_over_method({Code::deadline_exceeded, "a message was not received completely in time", {}});
     wake();
   }
   // At every tick again: a method between two waits does not notice the first.
@@ -381,7 +381,7 @@ void ServerStream::run_unary_begins(std::string& message) {
   worked_with_ = unpacked ? static_cast<std::int64_t>(unpacked.value().size()) : 0;
   account();
   if (!unpacked) return finish_over_method(to_status(unpacked.error()), unpacked.error().kind == core::ErrorKind::overloaded);
-  if (context_.expired()) return finish({Code::deadline_exceeded, "the request's time was over before it was handled", {}});
+  if (context_.expired()) return finish({Code::deadline_exceeded, "the request's deadline passed before it was handled", {}});
   message = std::move(unpacked.value());
 }
 

@@ -29,7 +29,7 @@ class ClientShard {
 
   core::awaitable<core::Result<core::Reply>> call(core::Request request, core::CallContext context) {
     if (stopping_) co_return core::unavailable("the client has stopped");
-    if (context.expired()) co_return core::deadline_exceeded("the request's time was over before it was sent");
+    if (context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
     if (!started_) {
       started_ = true;
       scope_.spawn(deadlines_->run());
@@ -43,7 +43,7 @@ class ClientShard {
     else if (auto message = append_webhook(wire, peer_, request, context); !message) co_return message.error();
     // One alone may be larger than all that may be held.
     if (held_bytes_ != 0 && held_bytes_ + wire.size() > static_cast<std::size_t>(options_.max_buffered_bytes)) {
-      auto error = core::overloaded("too many bytes wait for the service");
+      auto error = core::overloaded("too many bytes are queued for the service");
       error.retry_after = std::chrono::seconds(1);
       co_return error;
     }

@@ -168,7 +168,7 @@ void Connection::append(const Answer& answer, Framing framing) {
 
 asio::awaitable<void> Connection::invoke(Plan* plan, Call* call, std::optional<core::Result<core::Reply>>* result) {
   if (plan->context.expired()) {
-    result->emplace(core::deadline_exceeded("the request's time was over before it was handled"));
+    result->emplace(core::deadline_exceeded("the request's deadline passed before it was handled"));
     co_return;
   }
   try {

@@ -66,7 +66,7 @@ class SocketEvents final : public core::EventStream {
     Deadlines::Watch watch(lease_.deadlines(), context.deadline, [this] { lease_->stream.cancel(); });
     for (;;) {
       if (auto event = take()) co_return event;
-      if (ended_ && !whole_) co_return core::unavailable("the connection to the service broke", "its events went on");
+      if (ended_ && !whole_) co_return core::unavailable("the connection to the service broke", "its event stream was interrupted");
       if (ended_) co_return std::optional<std::string>();
       if (pending_.size() > limit_) co_return core::internal("the service sent an event that is too large");
       const auto before = parser_->get().body().size();

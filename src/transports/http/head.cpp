@@ -84,7 +84,7 @@ HeaderScanner::Found HeaderScanner::scan(std::string_view buffer) {
     const auto end = static_cast<std::size_t>(static_cast<const char*>(at) - buffer.data());
     if (end == line_ || buffer[end - 1] != '\r') return malformed("a header line must end with CR LF");
     if (line_ != 0 && (buffer[line_] == ' ' || buffer[line_] == '\t')) return malformed("a header line must not begin with a space (folded header)");
-    if (std::memchr(buffer.data() + line_, '\r', end - 1 - line_)) return malformed("a header line must not hold a CR");
+    if (std::memchr(buffer.data() + line_, '\r', end - 1 - line_)) return malformed("a header line must not contain a CR");
     const bool empty = end == line_ + 1;
     seen_ = line_ = end + 1;
     if (empty) return Found::end;
@@ -132,13 +132,13 @@ int read_head(const bhttp::request<bhttp::string_body>& message, Head& head, std
       if (wanted.name.size() != name.size() || !beast::iequals(wanted.name, name)) continue;
       auto& slot = head.*wanted.value;
       const bool differs = slot.data() && slot != value;
-      if (differs && !may_differ(wanted.value)) return refuse("a header that may stand once was given twice with two values");
+      if (differs && !may_differ(wanted.value)) return refuse("a single-valued header was given twice with different values");
       // Two traces are none: a new one begins. Source: https://www.w3.org/TR/trace-context/ section 3.2.2
       slot = differs && wanted.value == &Head::traceparent ? kNone : value;
       break;
     }
   }
-  if (hosts == 0 && !head.http_1_0) return refuse("HTTP/1.1 wants a Host header");
+  if (hosts == 0 && !head.http_1_0) return refuse("HTTP/1.1 requires a Host header");
   if (head.host.empty()) head.host = host_header;
   head.idempotency_key = core::unquoted_key(head.idempotency_key);
   return 0;

@@ -72,7 +72,7 @@ std::string signature_of(HookKind kind, const HeaderOf& header) {
 
 Result<Hooks::Hook> Hooks::make(const HookOptions& options) {
   const auto kind = std::find_if(std::begin(kKinds), std::end(kKinds), [&options](auto& known) { return known.first == options.kind; });
-  if (kind == std::end(kKinds)) return core::invalid_argument("nobody signs as \"" + options.kind + "\"");
+  if (kind == std::end(kKinds)) return core::invalid_argument("unknown signature scheme \"" + options.kind + "\"");
   Hook hook{.kind = kind->second, .hmac = options.hmac, .max_body_bytes = options.max_body_bytes};
   hook.accepts_get = options.accepts_get && hook.kind == HookKind::open;
   for (const auto& given : options.origin_names) {

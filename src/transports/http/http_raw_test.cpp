@@ -172,7 +172,7 @@ TEST_F(HttpRawTest, BadRequestsGetAClearRefusal) {
   const std::string big(17 * 1024, 'a');
   const Bad all[] = {
       {"two hosts", "GET /ping HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n", 400, "one Host"},
-      {"no host", "GET /ping HTTP/1.1\r\n\r\n", 400, "wants a Host"},
+      {"no host", "GET /ping HTTP/1.1\r\n\r\n", 400, "requires a Host"},
       {"bad host", "GET /ping HTTP/1.1\r\nHost: a/b\r\n\r\n", 400, "Host must be"},
       {"both lengths", "POST /log HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400, "Transfer-Encoding"},
       {"both lengths, other order", "POST /log HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nContent-Length: 4\r\n\r\n0\r\n\r\n", 400, "Transfer-Encoding"},
@@ -206,7 +206,7 @@ TEST_F(HttpRawTest, BadRequestsGetAClearRefusal) {
       {"wrong type of an action", post("/actions/x", "{}", "Content-Type: text/plain\r\n"), 415, "application/json"},
       {"wrong type of administration", post("/handle", R"({"action":"logs.list"})", "Content-Type: text/plain\r\n"), 400, "application/json for logs.list"},
       {"form", post("/log", "name=a", "Content-Type: application/x-www-form-urlencoded\r\n"), 400, "valid JSON"},
-      {"unknown encoding", post("/log", "\x0b\x02\x80\xff", "Content-Encoding: br\r\n"), 400, "not known here (br)"},
+      {"unknown encoding", post("/log", "\x0b\x02\x80\xff", "Content-Encoding: br\r\n"), 400, "not supported (br)"},
       {"bomb", post("/log", runtime::gzip(std::string(50 << 20, ' '))), 400, "at most 1048576 bytes"},
       {"no JSON", post("/handle", "nonsense"), 400, "valid JSON"},
       {"two values", post("/handle", std::string(kLog) + "{}"), 400, "nothing after it"},
@@ -217,7 +217,7 @@ TEST_F(HttpRawTest, BadRequestsGetAClearRefusal) {
       {"unknown ack", post("/handle", kLog, "X-Flexi-Ack: perhaps\r\n"), 400, "X-Flexi-Ack"},
       {"negative time-out", post("/handle", kLog, "X-Flexi-Timeout-Ms: -5\r\n"), 400, "X-Flexi-Timeout-Ms"},
       {"garbage time-out", post("/handle", kLog, "X-Flexi-Timeout-Ms: 5s\r\n"), 400, "X-Flexi-Timeout-Ms"},
-      {"bad key", post("/handle", kLog, "Idempotency-Key: a b\r\n"), 400, "may hold"},
+      {"bad key", post("/handle", kLog, "Idempotency-Key: a b\r\n"), 400, "may contain"},
       {"two keys", post("/handle", kLog, "Idempotency-Key: a\r\nIdempotency-Key: b\r\n"), 400, "given twice"},
       {"two ids", post("/handle", R"({"action":"log","id":"x","log":{"name":"n","data":"d"}})", "Idempotency-Key: a\r\n"), 400, "Idempotency-Key"},
       {"bad time", post("/log", R"({"name":"n","data":"d"})", "X-Flexi-Accepted-At: yesterday\r\nX-Flexi-Process-Key: own-key\r\n"), 400, "RFC 3339"},

@@ -24,7 +24,7 @@ Pipeline::Pipeline(runtime::TaskScope& scope, const HttpClientOptions& options, 
 core::awaitable<core::Result<core::Reply>> Pipeline::call(std::string wire, core::CallContext context, bool& connected) {
   if (closed_) co_return core::unavailable("the client has stopped");
   if (static_cast<std::int64_t>(waiting_.size()) >= options_.max_pipelined) {
-    auto error = core::overloaded("too many requests wait for the service");
+    auto error = core::overloaded("too many requests are waiting for the service");
     error.retry_after = std::chrono::seconds(1);
     co_return error;
   }

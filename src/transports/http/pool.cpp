@@ -53,7 +53,7 @@ core::awaitable<core::Result<Pool::Lease>> Pool::acquire(runtime::net::Balancer&
   }
   if (auto socket = take_idle(nullptr)) co_return Lease(self, std::move(socket), true);
   if (static_cast<std::int64_t>(waiting_.size()) >= options_.max_waiting) {
-    auto error = core::overloaded("too many requests wait for the service");
+    auto error = core::overloaded("too many requests are waiting for the service");
     error.retry_after = std::chrono::seconds(1);
     co_return error;
   }
@@ -74,7 +74,7 @@ core::awaitable<core::Result<Pool::Lease>> Pool::open(runtime::net::Balancer& ba
   for (std::size_t attempt = 0; attempt < balancer.size() && !context.expired(); ++attempt) {
     lease->endpoint = attempt == 0 ? first : balancer.next();
     if (options_.public_only && !is_public(lease->endpoint.address())) {
-      failure = core::permission_denied("the service's address " + lease->endpoint.address().to_string() + " is none of the public internet, and its action has public_only");
+      failure = core::permission_denied("the service's address " + lease->endpoint.address().to_string() + " is not public, and its action has public_only");
       continue;
     }
     auto stream = co_await runtime::net::dial(executor_, lease->endpoint, {.connect_timeout = std::min(options_.connect_timeout, context.remaining()), .trust = trust_});

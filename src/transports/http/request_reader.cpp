@@ -18,12 +18,12 @@ constexpr std::size_t kLeastChunkedBytes = 5;
 
 std::string_view why(const boost::system::error_code& ec) {
   if (ec == bhttp::error::bad_method) return "the method must be a token such as GET or POST";
-  if (ec == bhttp::error::bad_target) return "the request target must hold printable ASCII only";
+  if (ec == bhttp::error::bad_target) return "the request target must contain only printable ASCII";
   if (ec == bhttp::error::bad_version) return "the version must be HTTP/1.0 or HTTP/1.1";
   if (ec == bhttp::error::bad_field) return "a header's name must be a token followed by a colon";
-  if (ec == bhttp::error::bad_value) return "a header's value must not hold control characters";
+  if (ec == bhttp::error::bad_value) return "a header's value must not contain control characters";
   if (ec == bhttp::error::bad_content_length || ec == bhttp::error::multiple_content_length)
-    return "Content-Length must be one number, and stand without Transfer-Encoding";
+    return "Content-Length must be one number, and must not be combined with Transfer-Encoding";
   if (ec == bhttp::error::bad_transfer_encoding) return "Transfer-Encoding must be chunked, without Content-Length";
   if (ec == bhttp::error::bad_chunk || ec == bhttp::error::bad_chunk_extension) return "the body's chunks are malformed";
   return "the request is not HTTP/1.1";

@@ -135,8 +135,8 @@ core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, co
     auto value = percent_decode(parameter->value, true);
     if (!name || !value) return core::invalid_argument("query parameters must be valid UTF-8 with valid %XX escapes");
     // Proxies write it to their logs.
-    if (*name == "password" || *name == "current_password") return core::invalid_argument("password belongs into the body, not into the URL");
-    if (*name == "token" && plan.target == Target::account) return core::invalid_argument("the token belongs into the header Authorization, not into the URL");
+    if (*name == "password" || *name == "current_password") return core::invalid_argument("password must be sent in the body, not in the URL");
+    if (*name == "token" && plan.target == Target::account) return core::invalid_argument("the token must be sent in the Authorization header, not in the URL");
     json.field(*name, *value);
   }
   const auto object = trimmed(body);

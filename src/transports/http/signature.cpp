@@ -48,11 +48,12 @@ void split(std::string_view list, char separator, auto each) {
 }
 
 core::Error missing(std::string_view header) {
-  return core::unauthenticated("the header " + std::string(header) + " is missing: is the secret set where the messages come from?");
+  return core::unauthenticated("the header " + std::string(header) + " is missing: check that the sender has the secret configured");
 }
 
 core::Error does_not_fit(std::string_view header) {
-  return core::unauthenticated("the signature in " + std::string(header) + " does not fit: is the secret the same on both sides, and the body as it was sent?");
+  return core::unauthenticated("the signature in " + std::string(header) +
+                               " does not match: check that both sides have the same secret, and that the body is unmodified");
 }
 
 enum class Future { refused, taken };
@@ -63,7 +64,7 @@ Result<void> check_time(std::string_view timestamp, std::time_t now, Future futu
   if (ec != std::errc() || end != timestamp.data() + timestamp.size() || sent < 0)
     return core::unauthenticated("the signature's time stamp must be seconds since 1970");
   if (sent >= now - kTolerance && (sent <= now + kTolerance || future == Future::taken)) return core::ok();
-  return core::unauthenticated("the signature's time stamp is more than 5 minutes away from now: it was sent before, or a clock is wrong");
+  return core::unauthenticated("the signature's time stamp is more than 5 minutes from the current time: the request was replayed, or a clock is wrong");
 }
 
 /// @param expected of a key, what the signature must be
@@ -121,7 +122,7 @@ Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf
   if (list.empty()) return missing(kName);
   if (id.empty()) return missing("webhook-id");
   // What is signed could else be read as another id, time and body. Source: Standard Webhooks, "Signature scheme"
-  if (id.find('.') != id.npos) return core::unauthenticated("webhook-id must not hold a dot");
+  if (id.find('.') != id.npos) return core::unauthenticated("webhook-id must not contain a dot");
   std::vector<std::string_view> given;
   split(list, ' ', [&given](std::string_view part) { given.push_back(part); });
   if (!fits_one(keys, given, [&](auto& key) { return standard_signature(key, id, timestamp, body); })) return does_not_fit(kName);
@@ -164,7 +165,7 @@ Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys
     case HookKind::standard: return check_standard(keys, header, body, now);
     case HookKind::open: return core::ok();
   }
-  return core::internal("internal error", "a hook of no kind");
+  return core::internal("internal error", "unknown kind of hook");
 }
 
 }  // namespace flexi::transports::http

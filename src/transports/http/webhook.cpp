@@ -60,7 +60,7 @@ core::Result<void> check_webhook_header(std::string_view name, std::string_view 
 
 core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request, const core::CallContext& context) {
   const auto* payload = request.payload.get_if<core::Json>();
-  if (!payload) return core::invalid_argument("only actions of a configuration's own have destinations");
+  if (!payload) return core::invalid_argument("only custom actions have destinations");
   FLEXI_TRY(const auto content, content_of(*payload));
   const auto header = [&](std::string_view name, std::string_view value) {
     const bool is_configured = std::ranges::any_of(peer.headers, [name](auto& own) { return iequals(own.first, name); });

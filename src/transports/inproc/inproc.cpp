@@ -123,7 +123,7 @@ class InprocClient final : public core::Client {
   InprocClient(std::shared_ptr<Network::Impl> network, std::string name) : network_(std::move(network)), name_(std::move(name)) {}
 
   awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
-    if (context.expired()) co_return core::deadline_exceeded("the request's time was over before it was sent");
+    if (context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
     auto server = network_->find(name_);
     if (!server) co_return stopped(name_);
     auto call = std::make_shared<RunningCall>();

@@ -32,7 +32,7 @@ class CallsClient final : public core::Client {
   ~CallsClient() override { end(); }
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
-    if (context.expired()) co_return core::deadline_exceeded("the request's time was over before it was sent");
+    if (context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
     FLEXI_CO_TRY(check_utf8(request.payload));
     FLEXI_CO_TRY(co_await connected(context));
     for (int tries = 1;; ++tries) {
@@ -106,12 +106,12 @@ class CallsClient final : public core::Client {
       std::lock_guard lock(mutex_);
       if (state_ != State::up) return waiting->complete(stopping_ ? client_stopped() : why_);
       if (static_cast<std::int64_t>(calls_.size()) >= options_.max_calls) {
-        auto error = core::overloaded("too many requests wait for the service");
+        auto error = core::overloaded("too many requests are waiting for the service");
         error.retry_after = std::chrono::seconds(1);
         return waiting->complete(std::move(error));
       }
       if (const auto most = messenger_->most_bytes(); text.size() > most)
-        return waiting->complete(core::invalid_argument("the payload is longer than the NATS server takes: with what goes beside it, it may have " +
+        return waiting->complete(core::invalid_argument("the payload is too large for the NATS server: including metadata, the limit is " +
                                                         std::to_string(most) + " bytes"));
       calls_.emplace(number, std::move(waiting));
       if (events) events_.emplace(number, events);
@@ -140,7 +140,7 @@ class CallsClient final : public core::Client {
   void take(Telegram telegram) {
     const auto number = number_of(telegram.subject);
     std::lock_guard lock(mutex_);
-    if (telegram.unheard) return answer(number, core::unavailable("the service can't be reached", server_.name + ": nobody hears this subject"));
+    if (telegram.unheard) return answer(number, core::unavailable("the service can't be reached", server_.name + ": the subject has no subscribers"));
     // An event, or a look whether somebody waits for one, says where to leave.
     if (const auto found = events_.find(number); !telegram.reply.empty() && (found == events_.end() || found->second->left)) {
       events_.erase(number);

@@ -44,8 +44,8 @@ struct Shared {
     auto text = json_rpc::answer_text(id, message, ignored, result);
     if (const auto most = messenger->most_bytes(); text.size() > most)
       text = json_rpc::answer_text(id, message, {},
-                                   core::invalid_argument("the answer has " + std::to_string(text.size()) + " bytes, and the NATS server takes " +
-                                                          std::to_string(most) + ": ask for less, or by another way"));
+                                   core::invalid_argument("the answer has " + std::to_string(text.size()) + " bytes, but the NATS server's limit is " +
+                                                          std::to_string(most) + ": request less data, or use another transport"));
     messenger->say({.subject = reply, .text = std::move(text)});
   }
 };

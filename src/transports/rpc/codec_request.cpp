@@ -214,7 +214,7 @@ core::Result<Plan> plan_broker(const Exported& object, schema::Request::Reader r
 
 core::Result<void> check_texts(const core::Payload& payload) {
   FLEXI_TRY(check_utf8(payload));
-  if (payload.visit(HoldsNul{})) return core::invalid_argument("texts must not hold a NUL character");
+  if (payload.visit(HoldsNul{})) return core::invalid_argument("texts must not contain a NUL character");
   return core::ok();
 }
 

@@ -105,7 +105,7 @@ core::awaitable<NextEvent> EventQueue::next(core::CallContext context) {
         if (!ec) waiting->complete(core::ok());
       });
     };
-    const auto woken = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("nobody waits for the event"));
+    const auto woken = co_await runtime::wait_for_completion<void>(std::move(start), core::cancelled("the wait for an event was cancelled"));
     waiting_ = nullptr;
     if (!woken) co_return woken.error();
   }

@@ -213,7 +213,7 @@ TEST(RpcCodec, ABrokersRequestIsUnderstoodOrSaysWhatIsWrong) {
   EXPECT_THAT(wrong([](auto r, auto m) { r.getPayload().initLog(); m.setId("~admin~x"); }), HasSubstr("meta.id"));
   EXPECT_THAT(wrong([](auto r, auto m) { r.getPayload().initLog(); m.setVia(static_cast<schema::Via>(9)); }), HasSubstr("meta.via"));
   EXPECT_THAT(wrong([](auto r, auto m) { r.getPayload().initLog(); m.setAck(static_cast<schema::Ack>(9)); }), HasSubstr("meta.ack"));
-  EXPECT_THAT(wrong([](auto r, auto m) { r.getPayload().initLog(); m.setTimeoutMs(0); }), HasSubstr("time was over"));
+  EXPECT_THAT(wrong([](auto r, auto m) { r.getPayload().initLog(); m.setTimeoutMs(0); }), HasSubstr("request's deadline passed"));
 }
 
 TEST(RpcCodec, MetadataSaysWhatABrokerKnows) {

@@ -89,8 +89,8 @@ asio::awaitable<void> ServerConnection::run() {
 std::optional<core::Error> ServerConnection::refusal() const {
   if (shard_.draining()) return core::unavailable("the server is stopping");
   if (static_cast<std::int64_t>(calls_.size() + tails_.size()) >= options_.max_connection_calls)
-    return busy("too many calls run on this connection");
-  if (shard_.shared().calls.load(std::memory_order_relaxed) >= options_.max_calls) return busy("too many calls run on this server");
+    return busy("too many concurrent calls on this connection");
+  if (shard_.shared().calls.load(std::memory_order_relaxed) >= options_.max_calls) return busy("too many concurrent calls on this server");
   return std::nullopt;
 }
 
@@ -159,7 +159,7 @@ void ServerConnection::finish(Call& call, core::Result<core::Reply> result) {
   if (!call.answered) return;
   auto failure = kj::runCatchingExceptions([&] {
     if (result && result.value().events && call.events == nullptr)
-      result = core::invalid_argument("this action tails: it wants an object for its events");
+      result = core::invalid_argument("this action returns a stream: it requires an object that receives its events");
     auto answer = call.make(size_of(result));
     write_answer(answer, call.object, call.action, call.log_name, call.id, result);
     if (!result && result.error().kind == core::ErrorKind::unavailable) answer.getError().setGoingAway(shard_.draining());

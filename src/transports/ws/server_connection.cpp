@@ -136,7 +136,7 @@ void ServerConnection::leave(std::string_view id) {
 
 void ServerConnection::begin(json_rpc::Call call, std::string id) {
   if (!id.empty() && !ids_.try_emplace(id).second)
-    return writer_.say(json_rpc::answer_text(id, {}, {}, core::invalid_argument("id must be another than that of a call that still runs")));
+    return writer_.say(json_rpc::answer_text(id, {}, {}, core::invalid_argument("id is already used by a call in progress")));
   auto done = [self = shared_from_this(), id, action = call.request.action, message = call.request.id.str(), ignored = std::move(call.ignored),
                trace = call.context.trace, own_call = call.own_call](core::Result<core::Reply> result) {
     self->changed_.cancel();

@@ -33,7 +33,7 @@ class PostgresUnderTest final : public StoreUnderTest {
     said_.reset();
     auto heard = [this](const core::Error* error) {
       std::lock_guard lock(mutex_);
-      if (error && error->message == "the database is being connected") return;
+      if (error && error->message == "still connecting to the database") return;
       said_ = error ? core::Result<void>(*error) : core::Result<void>(core::ok());
       healths_.notify_all();
     };

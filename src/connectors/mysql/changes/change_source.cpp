@@ -68,7 +68,7 @@ class ChangeSource final : public core::Source {
     const auto checkpoint = intake.checkpoint();
     auto position =
         checkpoint.empty() ? Position{.origin = login.database + " on " + login.host + ":" + std::to_string(login.port)} : Position::parse(checkpoint);
-    if (!position) return changes_missed("its stored position is not one in a binary log");
+    if (!position) return changes_missed("its stored position is not a binary log position");
     // A mirror has not seen the definitions of a run without control events.
     if (!std::exchange(position->has_control_events, intake.needs_control_events()) && position->has_control_events)
       for (auto& [name, table] : position->tables) table.state = TablePosition::State::waiting;

@@ -191,8 +191,8 @@ void GoConnection::write(std::uint64_t seq, const core::Request& request, const 
 
 core::awaitable<core::Result<core::Reply>> GoConnection::call(const core::Request& request, const core::CallContext& context, bool& going_away) {
   if (!up_now()) co_return core::unavailable("the connection to the service broke");
-  if (peer_ == Peer::has_log_alone && request.action != actions::kLog) co_return core::unimplemented("the service takes log entries alone by Go's RPC");
-  if (request.action.ends_with(".tail")) co_return core::unimplemented("a tail has no end, so Go's RPC can't carry it");
+  if (peer_ == Peer::has_log_alone && request.action != actions::kLog) co_return core::unimplemented("the service accepts only log entries over Go's RPC");
+  if (request.action.ends_with(".tail")) co_return core::unimplemented("Go's RPC does not support streaming");
   const auto self = shared_from_this();
   const Running running(*this);
   const auto began = Clock::now();

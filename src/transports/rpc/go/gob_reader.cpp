@@ -160,7 +160,7 @@ GobType GobReader::read_wire_type() {
   constexpr Kind kKinds[] = {Kind::array, Kind::slice, Kind::structure, Kind::map, Kind::opaque, Kind::opaque, Kind::opaque};
   GobType type;
   each_field([&](std::int64_t which) {
-    if (which > static_cast<std::int64_t>(std::size(kKinds))) return fail("gob: a kind of type that is not known here");
+    if (which > static_cast<std::int64_t>(std::size(kKinds))) return fail("gob: unsupported kind of type");
     type.kind = kKinds[which - 1];
     each_field([&](std::int64_t part) {
       if (part == 1) read_common_type(type);

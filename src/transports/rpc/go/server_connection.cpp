@@ -101,7 +101,7 @@ void GoServerConnection::work() {
 std::optional<core::Error> GoServerConnection::refusal() const {
   if (shard_.draining()) return core::unavailable("the server is stopping");
   if (shard_.shared().calls.load(std::memory_order_relaxed) < options_.max_calls) return std::nullopt;
-  auto error = core::overloaded("too many calls run on this server");
+  auto error = core::overloaded("too many concurrent calls on this server");
   error.retry_after = std::chrono::seconds(1);
   return error;
 }
@@ -150,7 +150,7 @@ asio::awaitable<void> GoServerConnection::run_call(std::shared_ptr<GoServerConne
 }
 
 void GoServerConnection::finish(const Call& call, core::Result<core::Reply>& result) {
-  if (result && result.value().events) result = core::unimplemented("a tail has no end, so Go's RPC can't carry it: GET /logs/tail does, or gRPC");
+  if (result && result.value().events) result = core::unimplemented("Go's RPC does not support streaming: use GET /logs/tail or gRPC");
   if (!result) log_failure(shard_.shared().log, {call.action, call.id, call.plan.context.trace, call.plan.own_call}, result.error());
   if (!result && call.plan.object == ObjectType::broker && result.error().kind == core::ErrorKind::unimplemented)
     result.error().kind = core::ErrorKind::invalid_argument;  // the contract's: an unknown action is the caller's mistake there

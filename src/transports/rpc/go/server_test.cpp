@@ -114,7 +114,7 @@ TEST_F(GoServer, AnActionAndWhatIsWrongAreToldInJson) {
       {R"({"method":"RPCServer.LogInfo","params":["text"],"id":4})", R"({"id":4,"result":null,"error":"params must be an array of one JSON object"})"},
       {R"({"method":"Actions.Call","params":[{"Action":"log","Payload":"{\"name\":\"n\",\"data\":\"d\"}","Ack":"perhaps"}],"id":5})",
        "Ack must be accepted or stored"},
-      {R"({"method":"Actions.Call","params":[{"Action":"logs.tail"}],"id":6})", "a tail has no end"},
+      {R"({"method":"Actions.Call","params":[{"Action":"logs.tail"}],"id":6})", "does not support streaming"},
       {R"({"method":"Actions.Call","params":[{"Action":"unknown","Via":"auto"}],"id":7})", R"({"id":7,"result":null,"error":"unknown action"})"}};
   RawPeer peer(port);  // one connection: it stays usable
   for (auto& [call, answer] : cases) {
