@@ -11,6 +11,7 @@
 #include "apps/config/access_settings.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "transports/http/routes.hpp"
 
 namespace flexi::apps::cli {
 

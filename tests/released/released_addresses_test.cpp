@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gtest/gtest.h>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <fstream>
+#include <sstream>
+
+#include "runtime/text/gzip.hpp"
+#include "tests/released/address_facts.hpp"
+#include "tests/support/folder_test.hpp"
+
+namespace flexi::tests {
+namespace {
+
+using ReleasedAddresses = FolderTest;
+
+TEST_F(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
+  constexpr std::size_t kMaxRecordingBytes = 16 << 20;
+  std::ostringstream packed;
+  packed << std::ifstream(FLEXI_RELEASED_FOLDER "/eb534be1/addresses.jsonl.gz", std::ios::binary).rdbuf();
+  std::istringstream recording(runtime::gunzip(packed.str(), kMaxRecordingBytes).value());
+  prepare_for_addresses(folder_);
+  int count = 0;
+  for (std::string line; std::getline(recording, line); ++count) {
+    const auto row = boost::json::parse(line);
+    const std::string url(row.at("address").as_string());
+    auto facts = address_facts(url);
+    for (const auto& fact : row.at("facts").as_object())
+      EXPECT_EQ(boost::json::serialize(facts[fact.key()]), boost::json::serialize(fact.value())) << fact.key() << " of " << url;
+  }
+  EXPECT_GT(count, 1000);
+}
+
+}  // namespace
+}  // namespace flexi::tests
