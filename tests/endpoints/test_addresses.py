@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 import running  # noqa: F401, I001  where the next ones are
-from program import BINARY, clean_environment
+from program import BINARY, clean_environment, run_cli
 
 
 @pytest.mark.parametrize(
@@ -38,3 +38,9 @@ def test_no_part_of_a_password_without_escapes_is_shown(scheme, password, tmp_pa
         run = subprocess.run([BINARY, *arguments], cwd=folder, env=clean_environment({}), input="", capture_output=True, text=True, timeout=20)
         assert (run.returncode, "in user and password write %" in run.stderr) == (1, True), run.stderr
         assert not any(part in run.stderr + run.stdout for part in ("Tr0ub", "dor3"))
+
+
+@pytest.mark.parametrize("command", ["copy", "mirror"])
+def test_a_jdbc_url_is_refused_without_its_password(command, tmp_path):
+    said = run_cli(command, "jdbc:mysql://me:secret@db.test/shop", tmp_path / "out.db", "--data-dir", tmp_path / "data").stderr
+    assert 'remove "jdbc:"' in said and "secret" not in said

@@ -58,6 +58,8 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   if (scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
     return core::invalid_argument("\"" + runtime::without_login(url) + "\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   for (char c : scheme) endpoint.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  if (endpoint.scheme == "jdbc" && runtime::split_url(parts.target).has_authority)  // its login would be shown as part of a path
+    return core::invalid_argument("JDBC URLs are not supported: remove \"jdbc:\", as in mysql://user:password@host/database");
   add_options(endpoint, parts.query);
   std::string place;
   auto query = parts.query;
