@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test duckdb build quick run run-services test test-changed test-programs test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-test duckdb build quick run run-services test test-changed test-programs test-packages test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -74,6 +74,9 @@ release: deb ## write the Debian package, a relocatable archive and their checks
 	@rm -rf $(BUILD)/dist && tools/archive $(BUILD) $(BUILD)/dist
 	@cp "$$(ls -t $(BUILD)/flexiconnect_*.deb | head -1)" $(BUILD)/dist
 	@cd $(BUILD)/dist && sha256sum flexiconnect* | tee SHA256SUMS
+
+test-packages: deps-test build # the package, the archive and `make install`, of the release
+	@FLEXI_BINARY=$(CURDIR)/$(BUILD)/flexiconnect /usr/bin/python3 -m pytest tests/deploy/test_deb.py tests/deploy/test_install.py -q -p no:cacheprovider
 
 matrix: test-programs ## regenerate docs/reference/matrix.md from its test
 	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system/test_matrix.py -q -p no:cacheprovider

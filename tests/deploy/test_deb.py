@@ -76,7 +76,9 @@ def test_it_recommends_what_the_program_can_do_without(package):
 
 
 def test_lintian_finds_nothing(package):
-    found = subprocess.run(["lintian", "--no-cfg", "--allow-root", "--fail-on", "error,warning", package.file], capture_output=True, text=True)
+    # The quick build is deliberately not position-independent. A package of the release must be.
+    is_quick = "FLEXI_QUICK:BOOL=ON" in pathlib.Path(BINARY).with_name("CMakeCache.txt").read_text()
+    found = subprocess.run(["lintian", "--no-cfg", "--allow-root", *(["--suppress-tags", "hardening-no-pie"] if is_quick else []), "--fail-on", "error,warning", package.file], capture_output=True, text=True)
     assert found.returncode == 0, found.stdout + found.stderr
 
 
