@@ -121,4 +121,4 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
     alerts = [json.loads(line)["text"] for line in out.read_text().splitlines()]
     if ON_SERVICES:  # they also report the servers and services that they have not reached yet
         alerts = [text for text in alerts if not re.search(r"\b(rabbitmq|postgresql|mongodb): |(http|grpc|rpc)://127\.0\.0\.1:", text)]
-    assert alerts[0].startswith("a message of do failed for good")
+    assert alerts[0].startswith("a message of do failed permanently")
