@@ -28,7 +28,7 @@ PINGS = action("pings", to=["file:out"])
 
 def configuration(folder, webhook):
     destinations = [{"name": "archive", "url": f"file:{folder}/later/out?shared=yes"}, {"name": "erp", "url": webhook.url}]
-    return action(sources=[{"name": "shop", "url": f"file:{folder}/in?follow=yes&shared=yes"}], to=destinations)
+    return action(sources=[{"name": "shop", "url": f"file:{folder}/in?follow=yes&shared=yes"}], to=destinations, retention="36500d")
 
 
 class TestRecord:

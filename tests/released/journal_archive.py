@@ -4,10 +4,13 @@
 Each intent in a file's journal starts with a hash of that file's device, inode and birth time, which unpack() rewrites. Sources find their position by content."""
 
 import base64
+import contextlib
 import ctypes
 import re
+import sqlite3
 import subprocess
 import tarfile
+import time
 
 from relocation import identity_of
 
@@ -45,3 +48,14 @@ def dump(database, file):
 
 def restore(database, file):
     database.server.run(database.name, file.read_text())
+
+
+def renew_ids(folder, database):
+    """Ids are remembered for a day after their delivery, so those times move forward by the age of the sample."""
+    prefix, now = "flexi_journal" if database else "journal", time.time_ns() // 1000
+    script = "".join(f"UPDATE {prefix}_{table} SET at = at + {now} - (SELECT max(at) FROM {prefix}_deliveries);" for table in ("keys", "deliveries"))
+    if database:
+        database.server.run(database.name, script)
+    else:
+        with contextlib.closing(sqlite3.connect(folder / "data/flexiconnect.db")) as embedded:
+            embedded.executescript(script)

@@ -36,10 +36,10 @@ def database(request, journal):
 
 @pytest.fixture
 def start(serve, tmp_path, webhook, database):
-    settings = {}
+    settings = {"FLEXI_IDEMPOTENCY_TTL": "36500d"}
     if database:
         url = f"postgres://postgres:{postgresql.PASSWORD}@127.0.0.1:{database.server.port}/{database.name}"
-        settings = {"FLEXI_JOURNAL_URL": url, "FLEXI_JOURNAL_LEASE": "3s"}
+        settings |= {"FLEXI_JOURNAL_URL": url, "FLEXI_JOURNAL_LEASE": "3s"}
     return lambda: serve(samples.flows(tmp_path, webhook), **settings)
 
 
@@ -66,6 +66,7 @@ class TestResume:
         journal_archive.unpack(HERE / version / f"{journal}.tar.xz", tmp_path)
         if database:
             journal_archive.restore(database, tmp_path / "journal.sql")
+        journal_archive.renew_ids(tmp_path, database)
         webhook.always = UNAVAILABLE
         return start()
 

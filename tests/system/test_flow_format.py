@@ -19,7 +19,7 @@ ENVELOPE = {"$message": {"key": "customer 7", "type": "text/csv", "headers": {"t
 def configuration(webhook):
     """The endpoints are named, so their state does not depend on a folder or a port."""
     destinations = [{"name": "archive", "url": "file:missing/out"}, {"name": "erp", "url": webhook.url}]
-    return action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=destinations)
+    return action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=destinations, retention="36500d")
 
 
 class TestRecord:
@@ -43,7 +43,7 @@ def restore(sample, folder):
 def test_stored_pauses_and_attempts_are_read(serve, make_webhook, tmp_path):
     restore(SAMPLE_2, tmp_path)
     webhook = make_webhook()
-    server = serve(action(to=[{"name": "erp", "url": webhook.url}]))
+    server = serve(action(to=[{"name": "erp", "url": webhook.url}], retention="36500d"))
     assert "410" in server.rows("destinations", "paused")[0]["because"]
     assert server.get("/flows/messages/paused")["destinations"][0]["timeline"][1]["response"] == "moved"
     server.cli("flows", "resume", "orders")
