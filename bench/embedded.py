@@ -43,7 +43,7 @@ def measure(folder, build, rounds, seconds):
     results = {name: [] for name in ("nginx", "hit", "log64", "log1", "sqlite1", "sqlite64", "hit_calm", "hit_logins")}
     with flexiconnect(binary, folder / "data") as ours:
         time.sleep(1)  # idle figures want an idle process
-        idle = int(re.search(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{ours.process.pid}/status").read_text()).group(1)) / 1024
+        idle = [int(kib) / 1024 for kib in re.findall(r"(?:VmRSS|RssFile):\s+(\d+)", pathlib.Path(f"/proc/{ours.process.pid}/status").read_text())]
         answer = urllib.request.urlopen(urllib.request.Request(ours.url + "/", data=b"", method="POST")).read().decode()
         with nginx(folder, answer) as peer:
             for number in range(rounds):
@@ -81,5 +81,6 @@ def report(m, idle, start):
         ["(b) / (c)", m["log64"][0] / m["log1"][0], ""],
         ["(c) / bare SQLite, one insert a commit", m["log1"][0] / m["sqlite1"][0], ""],
         ["p99 of `POST /` during log-ins / without", m["hit_logins"][2] / m["hit_calm"][2], "≤ 3"],
-        ["idle resident memory, MiB", idle, "≤ 30"],
+        ["idle resident memory, MiB", idle[0], "≤ 30"],
+        ["of that, mapped from the program and its libraries", idle[1], ""],
         ["ready after start, ms", start, "≤ 150"]])
