@@ -45,7 +45,7 @@ run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, Rab
 test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with SLOW=yes also the slow ones; the last line counts them
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast) $(ARGS)
 
-test-changed: deps-test $(QUICK)/build.ninja ## lint and test what differs from the upstream branch, or from the commit BASE
+test-changed: deps-test $(QUICK)/build.ninja ## lint and test what differs from the main branch, or from the commit BASE
 	@tools/test-changed --build $(QUICK) $(if $(BASE),--base $(BASE)) $(ARGS)
 
 test-programs: deps-test quick # the program, and the peers that the Python tests start

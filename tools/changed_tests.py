@@ -17,6 +17,8 @@ PATTERNS = {
     "rpc": "(?<!g)rpc",
     "ws": "(?<![a-z])wss?(?![a-z])|websocket",
 }
+# Tests of a connector that its pattern does not find.
+FURTHER_TESTS = {"file": {"chaos/test_delivery_kills.py"}, "postgres": {"cluster/test_tables.py"}}
 
 
 @dataclasses.dataclass
@@ -29,7 +31,7 @@ class Selection:
 
 def python_modules() -> dict[str, str]:
     """The text of each module, by its path below tests/."""
-    return {str(file.relative_to(ROOT / "tests")): file.read_text() for file in ROOT.glob("tests/*/*.py") if file.parent.name != "containers"}
+    return {str(file.relative_to(ROOT / "tests")): file.read_text() for file in ROOT.glob("tests/*/[!.]*.py") if file.parent.name != "containers"}
 
 
 def tests_using(modules: Iterable[str]) -> set[str]:
@@ -66,7 +68,8 @@ def select_source(path: str) -> Selection | None:
         layer, name = layer_and_name.groups()
         if layer == "connectors":
             about = tests_about(name, "endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/")
-            return Selection(cpp_folders={folder}, python=about | {"endpoints/test_addresses.py", MANUAL})
+            about |= FURTHER_TESTS.get(name, set())
+            return Selection(cpp_folders={folder}, python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py", MANUAL})
         everywhere = ("system/", "chaos/", "endpoints/", "released/")
         if (layer == "transports" and name not in ("http", "inproc")) or (layer == "stores" and name not in ("sqlite", "journal")):
             about = tests_about(name, *everywhere)
@@ -84,6 +87,8 @@ def select_path(path: str) -> Selection | None:
         return Selection(benchmarks=True, python=tests_naming(path))
     if path.startswith("src/"):
         return select_source(path)
+    if path in ("tools/test-changed", "tools/changed_tests.py", "tools/test-all"):
+        return Selection(python={"tools/"})
     if path.startswith("web/"):
         return Selection(cpp_folders={"src/services/frontend"}, python={"system/test_page", "deploy/test_proxy_page.py"})
     if path.startswith("deploy/"):

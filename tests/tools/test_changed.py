@@ -9,7 +9,7 @@ from tool_tree import ROOT, tree  # noqa: F401
 
 sys.path.append(str(ROOT / "tools"))
 
-from changed_tests import select  # noqa: E402
+from changed_tests import FURTHER_TESTS, select  # noqa: E402
 
 
 @pytest.mark.parametrize(
@@ -49,6 +49,10 @@ def test_a_connector_selects_its_own_tests():
         ("tests/endpoints/syslog_system.py", "endpoints/@syslog"),
         ("tests/system/smtp_support.py", "system/"),  # through conftest.py
         ("docs/reference/matrix.md", "system/test_matrix.py"),
+        ("src/connectors/file/journal.cpp", "chaos/test_delivery_kills.py"),
+        ("src/connectors/mysql/destination.cpp", "cluster/test_mysql_"),
+        ("src/connectors/postgres/destination.cpp", "cluster/test_tables.py"),
+        ("tools/test-all", "tools/"),
         ("web/index.html", "system/test_page"),
         ("src/connectors/postgres/changes/slots.cpp", "src/connectors/postgres"),
         ("src/runtime/config/config_fuzz.cpp", "src/runtime"),
@@ -69,7 +73,7 @@ def test_committed_moved_and_untracked_files_count(tree):
         tree.write(f"src/connectors/{name}/CMakeLists.txt")
     tree.write("src/connectors/a/moved.cpp", "int moved;\n")
     tree.commit()
-    assert "BASE=main" in tree.run("tools/test-changed", status=1)
+    assert "BASE must be one commit" in tree.run("tools/test-changed", "--base", "typo", status=1)
     tree.run("git", "switch", "--create", "work", "--track", "main")
     assert "no test ran" in tree.run("tools/test-changed")
 
@@ -85,3 +89,33 @@ def test_committed_moved_and_untracked_files_count(tree):
     tree.write("unknown")
     tree.run("tools/test-changed")
     assert tree.calls()[-1] == "tools/run-tests build/quick"
+
+
+def test_the_further_tests_of_connectors_exist():
+    assert [path for paths in FURTHER_TESTS.values() for path in paths if not (ROOT / "tests" / path).exists()] == []
+
+
+@pytest.mark.parametrize("command", ["status", "push --set-upstream origin work", "switch --detach", "branch -D main", "remote remove origin"])
+def test_a_branch_is_compared_with_main(tree, command):
+    tree.commit()
+    for setup in ("init --bare build/remote", "remote add origin build/remote", "push --set-upstream origin main", "switch --create work"):
+        tree.run("git", *setup.split())
+    tree.write("docs/new page.md")
+    tree.commit()
+    tree.run("git", *command.split())
+    assert "'docs/new page.md'" in tree.run("tools/test-changed", "--list")
+
+
+def test_editor_files_and_undecodable_names_do_not_disturb_the_selection(tree):
+    tree.commit()
+    for path in ("docs/page.md", "docs/\udce9.md", ".README.md.swp", ".vscode/settings.json", "tests/system/#test_cli.py#"):
+        tree.write(path)
+    (tree.root / "tests/system/.#test_cli.py").symlink_to("emacs-lock")
+    assert "check-style --build build/quick docs/page.md\n" in tree.run("tools/test-changed", "--list")
+
+
+def test_a_named_folder_selects_its_files_and_a_typo_is_refused(tree):
+    tree.write("src/connectors/a/CMakeLists.txt")
+    assert "--only src/connectors/a --select" in tree.run("tools/test-changed", "--list", "src/connectors/a")
+    for path in ("tests/system/test_typo.py", ".."):
+        assert "is not a file or folder" in tree.run("tools/test-changed", "--list", path, status=1)

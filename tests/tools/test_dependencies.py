@@ -48,6 +48,14 @@ def test_the_suggested_command_names_this_releases_packages(bare, offered):
     assert bare.run("tools/deps", "build", status=1).endswith(f"--no-install-recommends {offered}\n")
 
 
+def test_the_suggested_command_names_a_server_once_and_warns_that_it_starts(bare):
+    fake_apt(bare, "")
+    bare.fake("dpkg-query", "[ $3 = postgresql ] || echo installed")
+    output = bare.run("tools/deps", "test", "bench", status=1)
+    assert "apt starts the servers" in output
+    assert output.endswith("--no-install-recommends postgresql\n")
+
+
 def test_all_packages_that_a_release_lacks_are_named(bare):
     fake_apt(bare, "")
     bare.fake("id", "echo 0")

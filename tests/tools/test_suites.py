@@ -92,11 +92,32 @@ def test_parts_that_never_ran_have_not_passed(tree):
     commit = tree.commit()
     tree.write("uncommitted")
     assert "there is no part typo" in tree.run("tools/test-all", "style", "typo", status=2)
+    assert "there is no part" in tree.run("tools/test-all", "style headers", status=2)
     assert f"style: passed at {commit}+changes" in tree.run("tools/test-all", "style")
     assert len(tree.calls()) == 1
     assert "soak: not started" in tree.run("tools/test-all", "--status", status=1)
     tree.run("tools/test-all", "--failed")
     assert len(tree.calls()) == 9
+
+
+@pytest.mark.parametrize("path", ["tracked", "untracked"])
+def test_a_pass_is_marked_after_a_further_uncommitted_edit(tree, path):
+    tree.fake("make")
+    tree.write("tracked")
+    tree.commit()
+    tree.write(path, "first")
+    assert "the tree is now" not in tree.run("tools/test-all")
+    tree.write(path, "second")
+    assert "the tree is now" in tree.run("tools/test-all", "--status")
+
+
+def test_a_second_run_is_refused_and_keeps_the_records(tree):
+    tree.fake("make", '[ "$1$NESTED" != soak ] || { NESTED=yes tools/test-all; cd tools; ./test-all --status; true; }')
+    tree.commit()
+    output = tree.run("tools/test-all", "style", "soak")
+    assert "another run is in progress" in output
+    assert "soak: unfinished" in output
+    assert len(tree.calls()) == 2
 
 
 @pytest.mark.parametrize("sanitizer", ["asan", "tsan"])
