@@ -59,7 +59,7 @@ def cmake_folder(path: str) -> str:
 
 
 def select_source(path: str) -> Selection | None:
-    folder = cmake_folder(path)
+    folder = "/".join(cmake_folder(path).split("/")[:3])  # a nested CMake folder is built and tested with its component
     if re.search(r"(test|_fuzz)\.cpp$|/corpus/", path):
         return Selection(cpp_folders={folder})
     if folder == "src/steps":

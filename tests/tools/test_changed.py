@@ -119,3 +119,7 @@ def test_a_named_folder_selects_its_files_and_a_typo_is_refused(tree):
     assert "--only src/connectors/a --select" in tree.run("tools/test-changed", "--list", "src/connectors/a")
     for path in ("tests/system/test_typo.py", ".."):
         assert "is not a file or folder" in tree.run("tools/test-changed", "--list", path, status=1)
+
+
+def test_no_source_of_a_connector_selects_everything():
+    assert select(str(file.relative_to(ROOT)) for file in ROOT.glob("src/connectors/*/**/*.[ch]pp")).unknown_paths == []
