@@ -8,6 +8,14 @@ namespace flexi::drivers::sqlite {
 namespace {
 // Where the disk refuses, the log stays as it is, and the next time is soon.
 void copy_log(Connection& connection) { (void)connection.execute("PRAGMA wal_checkpoint(PASSIVE)"); }
+
+/// SQLite syncs the database only once a checkpoint has reached the end of the log.
+/// @param connection one that makes no checkpoints: each descriptor reports a failed write only once, and the checkpoint must see it
+void write_back(Connection& connection) {
+  sqlite3_file* file = nullptr;
+  if (sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK && file->pMethods)
+    file->pMethods->xSync(file, SQLITE_SYNC_NORMAL);
+}
 }  // namespace
 
 Checkpointer::Checkpointer(Connection& writer, std::string path) : writer_(writer), path_(std::move(path)) {
@@ -32,7 +40,16 @@ Checkpointer::~Checkpointer() {
   thread_.join();
 }
 
-void Checkpointer::tend() {
+void Checkpointer::request_step() {
+  if (pages_ >= stepped_ && pages_ < stepped_ + kPacedStepPages) return;
+  stepped_ = pages_;
+  std::lock_guard lock(mutex_);
+  step_wanted_ = true;
+  changed_.notify_all();
+}
+
+void Checkpointer::tend(bool paced) {
+  if (paced && pages_ < due_ + kPacedExtraPages) return request_step();
   if (pages_ < due_) return;
   std::unique_lock lock(mutex_);
   if (state_ == State::idle) {
@@ -48,18 +65,24 @@ void Checkpointer::tend() {
 }
 
 void Checkpointer::run() {
-  std::unique_ptr<Connection> own;  // most processes never need it
+  std::unique_ptr<Connection> own, syncing;  // most processes never need them
+  const auto is_open = [this](std::unique_ptr<Connection>& connection) {
+    if (!connection) {
+      if (auto opened = Connection::open(path_, Connection::Mode::read_write)) connection = std::move(opened.value());
+    }
+    return connection != nullptr;
+  };
   std::unique_lock lock(mutex_);
   for (;;) {
-    changed_.wait(lock, [this] { return stopping_ || state_ == State::wanted; });
+    changed_.wait(lock, [this] { return stopping_ || step_wanted_ || state_ == State::wanted; });
     if (stopping_) return;
+    const bool is_step = state_ != State::wanted;
+    step_wanted_ = false;
     lock.unlock();
-    if (!own) {
-      if (auto opened = Connection::open(path_, Connection::Mode::read_write)) own = std::move(opened.value());
-    }
-    if (own) copy_log(*own);
+    if (is_open(own)) copy_log(*own);
+    if (own && is_open(syncing)) write_back(*syncing);
     lock.lock();
-    state_ = State::copied;
+    if (!is_step) state_ = State::copied;
     changed_.notify_all();
   }
 }

@@ -21,22 +21,27 @@ class Checkpointer {
   ~Checkpointer();
 
   /// To be called after commits. Does next to nothing, but for once every kPages.
-  void tend();
+  /// @param paced for requests beside bulk writes: copies and syncs in small steps, so that no commit waits behind a burst, and restarts the log less often
+  void tend(bool paced);
 
  private:
   static constexpr int kPages = 1000;       ///< 4 MiB: more are copied in a burst that holds up the log's own writes
   static constexpr int kMostPages = 16000;  ///< beyond them the writer waits: the disk does not keep up
+  static constexpr int kPacedStepPages = 48, kPacedExtraPages = 5000;
   enum class State { idle, wanted, copied };
+  void request_step();
   void run();
 
   Connection& writer_;
   const std::string path_;
   int pages_ = 0;     ///< in the log
   int due_ = kPages;  ///< so many in the log call for a checkpoint
+  int stepped_ = 0;   ///< pages in the log at the last step
   std::mutex mutex_;
   std::condition_variable changed_;
   State state_ = State::idle;  ///< guarded by mutex_
   bool stopping_ = false;      ///< likewise
+  bool step_wanted_ = false;   ///< likewise
   std::thread thread_;
 };
 

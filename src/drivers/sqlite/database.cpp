@@ -21,6 +21,7 @@ namespace asio = boost::asio;
 
 namespace {
 
+bool is_recent(std::chrono::steady_clock::time_point time) { return std::chrono::steady_clock::now() - time < std::chrono::milliseconds(50); }
 
 core::Error full(const char* what) {
   auto error = core::overloaded(std::string("the database is busy (too many ") + what + " waiting), try again later");
@@ -68,6 +69,7 @@ struct Database::Impl {
   std::chrono::steady_clock::time_point last_idle_work{};
   std::function<bool(Connection&)> idle_work;
   std::atomic<std::chrono::steady_clock::time_point> last_request{};
+  std::chrono::steady_clock::time_point last_blocking_write{};  ///< the writer's thread only
 
   std::mutex read_mutex;
   std::condition_variable read_wake;
@@ -79,6 +81,7 @@ struct Database::Impl {
   std::thread write_thread;
   std::vector<std::thread> read_threads;
 
+  bool has_mixed_load() const { return is_recent(last_request) && is_recent(last_blocking_write); }
   void write_loop();
   bool wait_for_writes(std::unique_lock<std::mutex>& lock);  ///< false: do idle work now
   void read_loop(Connection& connection);
@@ -186,7 +189,7 @@ void Database::Impl::run_idle_work() {
     } else {
       more = false;
     }
-    checkpointer->tend();
+    checkpointer->tend(has_mixed_load());
   }
   std::lock_guard write_lock(write_mutex);
   idle_work_left = more;
@@ -250,7 +253,9 @@ void Database::Impl::write_loop() {
     idle_work_left = true;
     lock.unlock();
     const auto outcome = commit(batch);
-    if (std::ranges::any_of(batch, [](const auto& job) { return static_cast<bool>(job->executor()); })) last_request = std::chrono::steady_clock::now();
+    const auto requests = std::ranges::count_if(batch, [](const auto& job) { return static_cast<bool>(job->executor()); });
+    if (requests > 0) last_request = std::chrono::steady_clock::now();
+    if (requests < std::ssize(batch)) last_blocking_write = std::chrono::steady_clock::now();
     report_health(outcome.unhealthy ? &*outcome.unhealthy : nullptr);
     lock.lock();
     write_bytes -= bytes_of(batch);
@@ -259,7 +264,7 @@ void Database::Impl::write_loop() {
     batch.clear();
     {
       std::lock_guard connection(writer_connection);
-      checkpointer->tend();
+      checkpointer->tend(has_mixed_load());
     }
     // On busy cores those just answered come again at once: letting them first makes the next batch as large as this one.
     std::this_thread::yield();
@@ -352,7 +357,7 @@ core::Result<void> Database::write_blocking(const std::function<core::Result<voi
   return answer.get();
 }
 
-bool Database::has_recent_requests() const { return std::chrono::steady_clock::now() - impl_->last_request.load() < std::chrono::milliseconds(50); }
+bool Database::has_recent_requests() const { return is_recent(impl_->last_request); }
 
 core::Result<void> Database::submit_read(runtime::UniqueFunction<void(Connection&)> job) {
   {

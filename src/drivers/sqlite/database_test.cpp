@@ -297,6 +297,18 @@ TEST_F(DatabaseTest, TheLogStaysShortWhileAllIsKept) {
   shards_.run(count(this));
 }
 
+TEST_F(DatabaseTest, TheLogStaysShortWithRequestsBesideBulkWrites) {
+  constexpr int kPairs = 160;
+  const std::string large(300'000, 'x');  // with its index, 96 MB in all
+  for (int i = 0; i < kPairs; ++i) {
+    ASSERT_TRUE(database_->write_blocking([&](Connection& c) { return insert(c, std::to_string(i) + large); }));
+    shards_.run([](DatabaseTest* self, int number) -> asio::awaitable<void> { EXPECT_TRUE(co_await self->write(std::to_string(number))); }(this, i));
+    ASSERT_LT(std::filesystem::file_size(file() + "-wal"), 70'000'000);
+  }
+  reopen();
+  shards_.run([](DatabaseTest* self) -> asio::awaitable<void> { EXPECT_EQ((co_await self->rows()).value(), 2 * kPairs); }(this));
+}
+
 TEST_F(DatabaseTest, ABackupOfARunningDatabaseIsWhole) {
   auto fill = [](DatabaseTest* self) -> asio::awaitable<void> { EXPECT_TRUE(co_await self->write("kept")); };
   shards_.run(fill(this));
