@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <vector>
@@ -47,6 +48,7 @@ class Acks {
     return acks;
   }
   bool may_have_singles() const { return dirty_ > 0; }
+  std::int64_t unsent() const { return std::ranges::count(states_, State::finished); }
   void clear() { states_.clear(), dirty_ = 0; }
   std::size_t size() const { return states_.size(); }
 

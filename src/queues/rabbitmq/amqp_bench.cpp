@@ -7,6 +7,8 @@
 #include <amqp_tcp_socket.h>
 #include <sys/resource.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -93,10 +95,10 @@ class Bare {
       }
       amqp_maybe_release_buffers(connection_);
     }
-    rate = figure.report(what, static_cast<double>(confirmed));
+    if (what) rate = figure.report(what, static_cast<double>(confirmed));
   }
 
-  void consume(const char* what) {
+  double consume(const char* what) {
     amqp_basic_qos(connection_, 1, 0, 200, 0);
     amqp_basic_consume(connection_, 1, bytes(kQueue), amqp_empty_bytes, 0, 0, 0, amqp_empty_table);
     check(amqp_get_rpc_reply(connection_), "consume");
@@ -113,7 +115,7 @@ class Bare {
       amqp_destroy_envelope(&envelope);
     }
     amqp_basic_ack(connection_, 1, 0, 1);
-    figure.report(what, count, std::chrono::duration<double>(last - figure.start).count());
+    return figure.report(what, count, std::chrono::duration<double>(last - figure.start).count());
   }
 
   int count() {
@@ -219,22 +221,24 @@ int main(int argc, char** argv) {
     std::printf("ours / bare %.2f, ours / one at a time %.1f\n", ours / bare, ours / one.rate);
     shards.run(stop(client.get()));
   }
-  const int waiting = Bare(url).count();
-  Null null;
-  {
+  std::array<double, 5> ratios{};
+  for (auto& ratio : ratios) {
+    Bare(url).purge();
+    Bare(url).publish(nullptr, window, seconds);
+    const int waiting = Bare(url).count();
+    Null null;
     auto server = std::move(transport->serve(null)).value();
     shards.run(until_empty(&null, 1));
     const int before = null.handled;
     const Figure figure;
     shards.run(until_empty(&null, waiting));
-    figure.report("consumed, ours, null handler", waiting - before);
+    const double ours = figure.report("consumed, ours, null handler", waiting - before);
     shards.run(stop(server.get()));
+    Bare(url).publish(nullptr, window, seconds);
+    ratio = ours / Bare(url).consume("consumed, bare librabbitmq");
   }
-  {
-    Bare filler(url);
-    filler.publish("(filling the queue again)", window, seconds);
-    Bare(url).consume("consumed, bare librabbitmq");
-  }
+  std::ranges::sort(ratios);
+  std::printf("consumed, ours / bare %.2f (%.2f to %.2f)\n", ratios[ratios.size() / 2], ratios.front(), ratios.back());
   shards.run(remove_all(transport.get()));
   shards.run(stop(transport.get()));
 }

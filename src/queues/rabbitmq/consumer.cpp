@@ -16,6 +16,8 @@ using Clock = core::CallContext::Clock;
 
 namespace {
 constexpr auto kReplyTime = std::chrono::seconds(10);
+constexpr auto kAckDelay = std::chrono::milliseconds(10);
+constexpr std::size_t kUsualBatch = 32;
 
 core::awaitable<void> wait_until(Clock::time_point time) {
   asio::steady_timer timer(co_await asio::this_coro::executor, time);
@@ -162,7 +164,11 @@ void Consumer::take(Lane& lane, Delivery delivery) {
   }
   if (lane.sequencer)
     if (auto sequence = lane.sequencer->sequence_of(message)) return lane.sequencer->add(std::move(*sequence), std::move(taken));
-  batches_[next_hands_++ % batches_.size()].push_back(std::move(taken));
+  // A shard's slots are filled before the next shard is woken.
+  const auto slots = static_cast<std::size_t>(shared_->options.concurrency) / batches_.size();
+  auto& batch = batches_[next_hands_++ / slots % batches_.size()];
+  batch.reserve(kUsualBatch);
+  batch.push_back(std::move(taken));
 }
 
 /// What this process had in hand already: the end of that is the end of this delivery.
@@ -187,6 +193,7 @@ void Consumer::finished(Taken taken, Result<Reply> result) {
   {
     std::lock_guard lock(results_mutex_);
     first = results_.empty();
+    results_.reserve(kUsualBatch);
     results_.emplace_back(std::move(taken), std::move(result));
   }
   if (!first) return;
@@ -276,15 +283,23 @@ void Consumer::count_down() {
 void Consumer::flush_acks(bool singly) {
   flushing_ = false;
   if (!connection_) return;
+  const auto now = Clock::now();
   for (auto& lane : lanes_) {
-    for (auto& ack : lane->acks.collect(singly || stopping_ || lane->sequencer)) connection_->ack(lane->channel, ack.tag, ack.multiple);
+    const bool is_urgent = singly || stopping_ || lane->sequencer;
+    // RabbitMQ answers each acknowledgement with as many deliveries, so small batches would stay small.
+    if (is_urgent || 2 * lane->acks.unsent() >= shared_->options.prefetch || now >= lane->acked_at + kAckDelay) {
+      for (auto& ack : lane->acks.collect(is_urgent)) {
+        connection_->ack(lane->channel, ack.tag, ack.multiple);
+        lane->acked_at = now;
+      }
+    }
     if (lane->acks.may_have_singles() && !std::exchange(awaits_singles_, true)) scope_.spawn(flush_singles());
   }
 }
 
 /// Workers finish out of order, and each frame costs RabbitMQ about as much as a delivery. After a moment, most gaps have closed.
 core::awaitable<void> Consumer::flush_singles() {
-  co_await wait_until(Clock::now() + std::chrono::milliseconds(10));
+  co_await wait_until(Clock::now() + kAckDelay);
   awaits_singles_ = false;
   flush_acks(true);
 }

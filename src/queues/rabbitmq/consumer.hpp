@@ -81,6 +81,7 @@ class Consumer final : public core::Server, public RecoveryListener {
     const std::size_t index;
     const std::uint16_t channel;
     Acks acks;
+    core::CallContext::Clock::time_point acked_at{};
     Runs runs;
     Sequencer* sequencer = nullptr;  ///< null: the queue keeps no order
     bool suspended = false;          ///< not resubscribed until its destination is back
