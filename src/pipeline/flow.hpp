@@ -20,7 +20,7 @@ using Targets = std::vector<core::RowId>;
 /// A batch is closed when it reaches either limit.
 inline constexpr std::size_t kMaxBatchRecords = 16'384, kMaxBatchBytes = 1 << 20;
 /// The newest batches stay in memory, up to this size, until their cursors have passed them.
-inline constexpr std::int64_t kMaxCachedBytes = 12 << 20, kMaxCachedBytesWithSteps = 32 << 20;
+inline constexpr std::int64_t kMaxCachedBytes = 16 << 20, kMaxCachedBytesWithSteps = 32 << 20;
 /// Between attempts to use a journal that fails, for example because the disk is full.
 inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono::milliseconds(50), .longest = std::chrono::seconds(2)};
 

@@ -207,12 +207,11 @@ void SourceReader::wait_for_room() {
                                 {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from memory, and the journal stays short.
   if (batch_->bytes().size() < max_batch_bytes_ / 2) return;
-  // Steps take longer than reading, so their next run must be ready when one ends.
-  const bool has_steps = flow_.is_for_steps(flow_.input_cursors());
-  flow_.wait(kMaxYield, [this, has_steps] {
+  // Half of the cache holds two deliveries, so the next is complete when one ends.
+  const auto cache_bytes = flow_.is_for_steps(flow_.input_cursors()) ? kMaxCachedBytesWithSteps : kMaxCachedBytes;
+  flow_.wait(kMaxYield, [this, cache_bytes] {
     const auto backlog = flow_.least_pending_bytes();
-    if (has_steps) return stopping_ || backlog < kMaxCachedBytesWithSteps / 2 || backlog > kMaxCachedBytesWithSteps;
-    return stopping_ || backlog < kMaxCachedBytes / 3 || backlog > kMaxCachedBytes;
+    return stopping_ || backlog < cache_bytes / 2 || backlog > cache_bytes;
   });
 }
 

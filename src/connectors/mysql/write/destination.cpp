@@ -28,6 +28,7 @@ class TableDestination final : public core::Destination, public drivers::Warning
       : options_(std::move(options)), pool_(address().login.host + ":" + std::to_string(address().login.port), pool_key_of(address().login)) {}
 
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
+  std::size_t max_batch_records() const override { return 65'536; }  // each delivery begins with about ten queries
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }

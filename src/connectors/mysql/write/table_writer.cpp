@@ -124,7 +124,7 @@ Result<bool> TableWriter::remove_one(const LiteralRow& row) {
 
 Result<void> TableWriter::flush_if_full() {
   // The server evaluates a DELETE's whole condition for each row.
-  constexpr std::size_t kInsertBytes = 64 << 10, kDeleteBytes = 4 << 10;
+  constexpr std::size_t kInsertBytes = 128 << 10, kDeleteBytes = 4 << 10;
   return insert_.size() > kInsertBytes || delete_.size() > kDeleteBytes ? flush() : core::ok();
 }
 
