@@ -89,7 +89,7 @@ Result<void> StagedRows::replay(std::optional<std::uint64_t> resumed_at, const s
 }
 
 Result<void> StagedRows::append(std::span<const formats::FileRecord> records, std::uint64_t last_offset) {
-  constexpr int kAcceleration = 8;
+  constexpr int kAcceleration = 64;
   FLEXI_TRY(file_ ? core::ok() : create());
   block_.clear();
   for (formats::FileRecord previous; const auto& record : records) {

@@ -66,6 +66,8 @@ Result<void> PartialFile::append(std::string_view bytes) {
     if (struct stat former{}; file_ && ::stat(path_.c_str(), &former) == 0) ::fchmod(file_.fd(), former.st_mode & ACCESSPERMS);
   }
   if (!file_ || write_all(file_, bytes) != bytes.size()) return write_failure(path_);
+  constexpr std::size_t kBulkBytes = 256 << 10;
+  if (bytes.size() >= kBulkBytes) ::sync_file_range(file_.fd(), 0, 0, SYNC_FILE_RANGE_WRITE);  // leaves less for the final sync
   hash_.add(bytes);
   return core::ok();
 }

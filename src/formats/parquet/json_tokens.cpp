@@ -3,6 +3,7 @@
 
 #include <simdjson.h>
 
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -21,14 +22,22 @@ struct JsonTokens::Impl {
   simdjson::ondemand::document document;
   std::string padded;
   std::vector<Token> tokens;
+  bool has_escapes = false;  ///< without them, strings are views of the text
 
-  bool add(Value& value, std::string_view name, int depth) {
+  static bool read_plain(simdjson::simdjson_result<simdjson::ondemand::raw_json_string> string, std::string_view& text) {
+    if (string.error()) return false;
+    const char* begin = string.value_unsafe().raw();
+    text = {begin, std::strchr(begin, '"')};  // simdjson has found it closed, and free of NUL
+    return true;
+  }
+
+  [[gnu::always_inline]] bool add(Value& value, std::string_view name, int depth) {
     JsonType type{};
     if (value.type().get(type) || tokens.size() > kMaxTokens) return false;
     auto& token = tokens.emplace_back();
     token.is = Token::Is::string;
     token.name = name;
-    if (type == JsonType::string) return !value.get_string().get(token.text);
+    if (type == JsonType::string) return has_escapes ? !value.get_string().get(token.text) : read_plain(value.get_raw_json_string(), token.text);
     if (type == JsonType::object || type == JsonType::array) return add_container(value, type == JsonType::object, depth);
     token.text = runtime::without_trailing_space(value.raw_json_token());
     token.is = type == JsonType::number ? Token::Is::number : type == JsonType::boolean ? Token::Is::boolean : Token::Is::null;
@@ -55,7 +64,8 @@ struct JsonTokens::Impl {
     if (value.get_object().get(object)) return false;
     for (auto field : object) {
       std::string_view name;
-      if (Value member; field.unescaped_key().get(name) || field.value().get(member) || !add(member, name, depth + 1)) return false;
+      const bool has_name = has_escapes ? !field.unescaped_key().get(name) : read_plain(field.key(), name);
+      if (Value member; !has_name || field.value().get(member) || !add(member, name, depth + 1)) return false;
     }
     return true;
   }
@@ -73,7 +83,7 @@ JsonTokens::JsonTokens() : impl_(std::make_unique<Impl>()) {}
 JsonTokens::~JsonTokens() = default;
 
 const Token* JsonTokens::parse(std::string_view json) {
-  auto& [parser, document, padded, tokens] = *impl_;
+  auto& [parser, document, padded, tokens, has_escapes] = *impl_;
   tokens.clear();
   json = runtime::without_trailing_space(json);
   const auto first = json.find_first_not_of(" \t\r\n");
@@ -81,6 +91,7 @@ const Token* JsonTokens::parse(std::string_view json) {
   if (first == json.npos || !((json[first] == '{' && json.back() == '}') || (json[first] == '[' && json.back() == ']'))) return nullptr;
   padded.reserve(json.size() + simdjson::SIMDJSON_PADDING);
   padded.assign(json);
+  has_escapes = json.find('\\') != json.npos;
   Impl::Value root;
   if (parser.iterate(padded.data(), padded.size(), padded.capacity()).get(document) || document.get_value().get(root) || !impl_->add(root, {}, 0))
     return nullptr;

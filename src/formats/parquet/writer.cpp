@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -44,7 +45,7 @@ class ParquetWriter final : public FileWriter {
     if (!has_rows_) return core::ok();
     FLEXI_TRY(const auto file, TemporaryFile::create());
     if (const auto encoded = encode(file); !encoded) return core::unavailable("Parquet can't be written to a temporary file: " + encoded.error().message);
-    spool_ = {};
+    const std::jthread release([this] { spool_ = {}; });  // freeing its pages takes about as long as the copy
     return file.copy_to(sink_);
   }
 
