@@ -26,6 +26,14 @@ void append_cell(std::string& out, std::string_view text, bool is_text, CsvWrite
   if (quoted) out += '"';
 }
 
+void note_empty_cell(std::size_t column, bool is_null, CsvWriter& writer) {
+  writer.empty_cells.resize(writer.names.size());
+  auto& seen = writer.empty_cells[column];
+  (is_null ? seen.has_null : seen.has_text) = true;
+  if (seen.has_null && seen.has_text && writer.warning.empty())
+    writer.warning = "the column \"" + writer.names[column] + "\" has both null and empty text, which become the same cell (to keep them apart, write .jsonl)";
+}
+
 }  // namespace
 
 bool is_formula(std::string_view text) {
@@ -69,6 +77,7 @@ Result<void> CsvWriter::append(std::string& out, std::string_view json) {
   for (const auto& cell : cells) {
     if (&cell != &cells.front()) out += delimiter;
     const bool is_empty = !cell || cell->kind == runtime::JsonMember::Kind::null;
+    if (cell && (is_empty || cell->text.empty())) note_empty_cell(static_cast<std::size_t>(&cell - cells.data()), is_empty, *this);
     append_cell(out, is_empty ? "" : cell->text, !is_empty && cell->kind == runtime::JsonMember::Kind::string, *this);
   }
   out += "\r\n";

@@ -16,6 +16,11 @@ struct CsvWriter {
   char delimiter = ',';
   bool escape_formulas = true;
   std::uint64_t escaped_cells = 0;
+  struct EmptyCells {
+    bool has_null = false, has_text = false;
+  };
+  std::vector<EmptyCells> empty_cells{};  ///< by column
+  std::string warning{};                  ///< about the first column that has both
 
   std::string header();
   /// @return invalid_argument if the text is not an object or has a field without a column; `out` is then unchanged

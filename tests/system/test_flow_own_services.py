@@ -141,6 +141,17 @@ def test_a_new_row_sends_a_mail(serve, pg_database, request, tmp_path, buffer):
     mails = {mail["subject"]: server.get(f"/mails/{mail['id']}") for mail in server.get("/mails")}
     assert mails.keys() == {"Welcome, <b>Ada</b> {email}  Bcc: x@example.com", "Welcome, Grace", "Customer 1", "Customer 2", "Customer 3"}
     assert "Hello Grace" in json.dumps(mails["Welcome, Grace"]) and "grace@example.com" in json.dumps(mails["Welcome, Grace"]["to"])
+    assert str(server.log()).count("each causes a mail") == 1
+
+
+def test_an_empty_table_causes_no_warning_of_mails(serve, pg_database):
+    pg_database.server.run(pg_database.name, "CREATE TABLE customers (id serial PRIMARY KEY, payload json, other int)")
+    table = f"postgres://postgres:{PASSWORD}@127.0.0.1:{pg_database.server.port}/{pg_database.name}/customers"
+    server = serve(action(sources=[table], to=["mail:?to=sales@example.com&subject=New"]))
+    until(lambda: "only its column" in str(server.log()), "the source has begun")
+    pg_database.server.run(pg_database.name, """INSERT INTO customers (payload) VALUES ('{"n":1}')""")
+    until(lambda: server.get("/mails"), "the mail is sent")
+    assert "each causes a mail" not in str(server.log())
 
 
 def test_a_message_may_be_a_whole_mail(serve):

@@ -6,6 +6,7 @@
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/chained_actions.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/mailed_rows.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
@@ -246,6 +247,8 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto steps, make_steps(action, options));
     flow.destinations.push_back(std::move(steps));
   }
+  if (std::ranges::any_of(flow.destinations, [](auto& each) { return each.identity.kind == "mail"; }))
+    for (std::size_t i = 0; i < flow.sources.size(); ++i) warn_of_mailed_rows(flow.sources[i], options.from[i]);
   const bool needs_control_events = std::ranges::any_of(flow.destinations, [](auto& each) { return each.ordered && each.ordered->takes_control_events(); });
   for (auto& source : flow.sources) {
     source.needs_control_events = needs_control_events;

@@ -31,7 +31,7 @@ class VisitingIntake final : public core::Intake {
     if (!stopping()) std::this_thread::sleep_for(time);
     return !stopping();
   }
-  bool stopping() const override { return !result || is_drained_ || count_ == reading_.limit; }
+  bool stopping() const override { return !result || is_drained_ || count_ == reading_.limit || (reading_.stopping && reading_.stopping()); }
   bool is_draining() const override { return true; }
   void report_connected() override {}
   void report_lost(std::uint64_t, std::string_view) override {}

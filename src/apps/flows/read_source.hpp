@@ -13,6 +13,7 @@ struct SourceReading {
   std::uint64_t limit = UINT64_MAX;  ///< of records
   std::function<void(const std::string&)> warn{};
   bool public_only = false;
+  std::function<bool()> stopping{};
 };
 
 /// Reads what a source has now, on this thread, and changes no position. @return invalid_argument if it cannot be peeked

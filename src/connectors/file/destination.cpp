@@ -18,6 +18,7 @@
 #include "connectors/file/stream_writer.hpp"
 #include "connectors/file/templated_destination.hpp"
 #include "connectors/file/write_options.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "formats/sqlite_header.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
@@ -47,7 +48,7 @@ std::string day_of(std::time_t time) {
   return text;
 }
 
-class FileDestination final : public core::Destination {
+class FileDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder, RotationIndex* rotations = nullptr)
       : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), is_one_of_many_(rotations != nullptr), journal_(path_, rotations),
@@ -58,6 +59,7 @@ class FileDestination final : public core::Destination {
     if (stream_) {
       auto result = stream_->deliver(delivery.records);
       escaped_cells_ = stream_->escaped_cells();
+      if (!stream_->warning().empty()) warn_once(stream_->warning());
       return result;
     }
     scope_ = checksum_of(delivery.label);
@@ -67,6 +69,7 @@ class FileDestination final : public core::Destination {
       FLEXI_TRY(lock_journal(delivery));
     }
     auto result = write_batch(delivery);
+    if (!encoder_.table.warning.empty()) warn_once(encoder_.table.warning);
     if (result) journal_.unlock();
     else journal_.close();
     if (is_one_of_many_) release_buffers();

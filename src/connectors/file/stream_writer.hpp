@@ -20,6 +20,7 @@ class StreamWriter {
   StreamWriter& operator=(const StreamWriter&) = delete;
 
   std::uint64_t escaped_cells() const { return encoder_.table.escaped_cells; }
+  const std::string& warning() const { return encoder_.table.warning; }
   /// As Destination::deliver().
   core::Result<void> deliver(std::span<core::Outgoing> records);
 

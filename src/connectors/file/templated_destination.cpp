@@ -7,10 +7,13 @@
 #include <filesystem>
 #include <map>
 #include <mutex>
+#include <set>
+#include <utility>
 
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "connectors/file/target_folders.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/container_formats.hpp"
 #include "runtime/text/text_file.hpp"
@@ -30,7 +33,7 @@ constexpr std::chrono::seconds kLastTargetStart{3};
 /// "out/" of "out/eu-{{ … }}.jsonl"
 std::string fixed_folder_of(const drivers::TargetPattern& pattern) { return pattern.literals.front().substr(0, pattern.literals.front().rfind('/') + 1); }
 
-class TemplatedDestination final : public core::Destination {
+class TemplatedDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   TemplatedDestination(const std::string& folder, WriteOptions options)
       : prefix_bytes_(folder.size()), folder_(folder.empty() ? "./" : runtime::expand_home(folder)), options_(std::move(options)) {}
@@ -42,6 +45,7 @@ class TemplatedDestination final : public core::Destination {
     auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart, std::bind_front(&TemplatedDestination::write, this),
                                              kConcurrentTargets);
     rotations_.clear();
+    for (const auto& warning : std::exchange(file_warnings_, {})) warn_once(warning);
     return result;
   }
 
@@ -79,7 +83,12 @@ class TemplatedDestination final : public core::Destination {
     FLEXI_TRY(const bool exists, check_target_path(path, folder_.size()));
     FLEXI_TRY(exists ? core::ok() : create_folders(path));
     if (auto node = open_.extract(target)) return std::move(node.mapped().file);
-    return make_target_file(path, options_, rotations_);
+    FLEXI_TRY(auto file, make_target_file(path, options_, rotations_));
+    drivers::forward_warnings(file.get(), [this](const std::string& warning) {
+      const std::lock_guard warnings_lock(mutex_);
+      file_warnings_.insert(warning);
+    });
+    return file;
   }
 
   /// A file that is done is closed before those that this delivery still needs.
@@ -95,6 +104,7 @@ class TemplatedDestination final : public core::Destination {
   RotationIndex rotations_;
   std::mutex mutex_;
   std::map<std::string, Target, std::less<>> open_;  ///< without those that are being written
+  std::set<std::string> file_warnings_;
   std::uint64_t delivery_number_ = 0;
   std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 };

@@ -23,6 +23,7 @@ struct Capture {
   Position& position;
   EventWriter& writer;
   ServerInfo server;
+  std::uint64_t overlap_end = 0;  ///< an outbox's snapshot may have shown inserts up to this cluster time
 };
 
 /// Reads the next snapshot that is due. It returns early if the intake is stopping.

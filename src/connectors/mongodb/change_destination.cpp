@@ -20,8 +20,8 @@ namespace {
 class ChangeDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   ChangeDestination(Address address, WriteOptions options)
-      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_), cursor_(address_, options_.create), long_commands_(address_) {
-  }
+      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_, change_warnings_), cursor_(address_, options_.create),
+        long_commands_(address_) {}
 
   bool takes_control_events() const override { return options_.create; }
   bool overwrites_by_key() const override { return true; }
@@ -51,9 +51,11 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     auto result = store(delivery);
     if (long_commands_.is_running()) return core::ok();
     long_commands_.forget();
+    if (const auto& warning = builder_.converter().warning(); !warning.empty()) warn_once(address_.name + ": " + warning);
     if (cursor_.is_denied())
       warn_once(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update on flexiconnect_cursors");
     if (result) return result;
+    checked_sources_.clear();
     mirrors_.reset();
     upserter_.reset();
     connection_.reset();
@@ -137,6 +139,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     std::set<const MirroredTable*> checked;
     while (!refusal && done < operations.size() && (done == 0 || std::chrono::steady_clock::now() < deadline)) {
       FLEXI_TRY(checked.insert(operations[done].table).second ? mirrors_->check_exists(*operations[done].table) : core::ok());
+      FLEXI_TRY(check_source(operations[done]));
       FLEXI_TRY(const auto written, write(operations.subspan(done)));
       done += written.count;
       if (!written.failure) continue;
@@ -151,6 +154,18 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     return core::ok();
   }
 
+  bool has_new_source(const Operation& operation) const { return !options_.create && !checked_sources_.contains({operation.table, operation.mark}); }
+
+  Result<void> check_source(const Operation& operation) {
+    constexpr std::size_t kMaxCheckedSources = 65'536;
+    if (!has_new_source(operation)) return core::ok();
+    if (checked_sources_.size() == kMaxCheckedSources) checked_sources_.clear();
+    checked_sources_.emplace(operation.table, operation.mark);
+    if (options_.clearing.never_clears()) return core::ok();
+    auto checked = cursor_.check_source(*connection_, operation.table->collection, operation.mark, change_warnings_);
+    return connection_->is_denied() ? core::ok() : std::move(checked);
+  }
+
   /// Writes the first operations that have one kind and collection.
   Result<WriteResult> write(std::span<const Operation> operations) {
     const auto& first = operations.front();
@@ -158,7 +173,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     FLEXI_TRY(const auto limit, upserter_->max_entries(collection));
     std::vector<View> entries;
     for (const auto& operation : operations) {
-      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit) break;
+      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit || has_new_source(operation)) break;
       entries.push_back(operation.entry.view());
     }
     if (first.kind == Operation::Kind::upsert) {
@@ -197,6 +212,8 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
 
   const Address address_;
   const WriteOptions options_;
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address_.name + ": " + warning); }};
+  std::set<std::pair<const MirroredTable*, drivers::changes::SourceMark>> checked_sources_;
   OperationBuilder builder_;
   MirrorCursor cursor_;
   LongCommands long_commands_;

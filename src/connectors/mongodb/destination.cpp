@@ -48,6 +48,7 @@ class CollectionDestination final : public core::Destination, public core::Recor
     auto result = connection_ ? core::ok() : connect(delivery.label);
     const bool is_connected = result.has_value();
     if (result) result = store(convert(delivery.records));
+    if (!converter_.warning().empty()) warn_once(address_.name + ": " + converter_.warning());
     if (result) return result;
     has_unknown_outcome_ = is_connected && connection_->code() == 0 && result.error().sent == core::Sent::maybe;
     connection_.reset();

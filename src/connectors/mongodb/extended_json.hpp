@@ -30,6 +30,8 @@ class JsonConverter {
   /// @return invalid_argument
   core::Result<void> append(Document& to, std::string_view name, std::string_view json);
   core::Result<void> append(Document& to, std::string_view name, const runtime::JsonMember& value);
+  /// About the first date that it has truncated. Empty: there was none.
+  const std::string& warning() const;
 
  private:
   struct Impl;

@@ -41,12 +41,19 @@ bool starts_like_wrapper(const char* object) {
   return is_wrapper_name({name + 1, std::strcspn(name + 1, "\"")});
 }
 
+bool has_submilliseconds(std::string_view wrapper) {
+  const auto point = wrapper.find('.');
+  if (point == wrapper.npos || !wrapper.substr(wrapper.find('"')).starts_with(R"("$date")")) return false;
+  const auto fraction = wrapper.substr(point + 1);
+  return fraction.find_first_not_of('0', 3) < fraction.find_first_not_of("0123456789");
+}
+
 }  // namespace
 
 struct JsonConverter::Impl {
   const bool decimal_fractions;
   ondemand::parser parser{};
-  std::string padded{};
+  std::string padded{}, warning{};
 
   /// The JSON is valid, so simdjson throws nothing.
   Result<void> append(Document& to, const std::string& name, ondemand::value value, int depth) {
@@ -62,7 +69,10 @@ struct JsonConverter::Impl {
       }
       to.array(name, nested);
     } else if (token.starts_with('{') && starts_like_wrapper(token.data())) {
-      return append_wrapped(to, name, simdjson::to_json_string(value).value());
+      const std::string_view wrapper = simdjson::to_json_string(value).value();
+      FLEXI_TRY(append_wrapped(to, name, wrapper));
+      if (warning.empty() && has_submilliseconds(wrapper))
+        warning = "the date in the field \"" + name + "\" is truncated to milliseconds (to keep all digits, store it as a string)";
     } else if (token.starts_with('{')) {
       for (auto field : value.get_object()) {
         const std::string field_name(field.unescaped_key().value());
@@ -84,6 +94,8 @@ struct JsonConverter::Impl {
 
 JsonConverter::JsonConverter(bool decimal_fractions) : impl_(new Impl{decimal_fractions}) {}
 JsonConverter::~JsonConverter() = default;
+
+const std::string& JsonConverter::warning() const { return impl_->warning; }
 
 Result<void> JsonConverter::append(Document& to, std::string_view name, std::string_view json) {
   if (!runtime::is_json(json)) return core::invalid_argument("it is not valid JSON");

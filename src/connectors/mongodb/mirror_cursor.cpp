@@ -63,6 +63,24 @@ Result<void> MirrorCursor::advance(Connection& connection, std::uint64_t offset)
   return core::ok();
 }
 
+Result<void> MirrorCursor::check_source(Connection& connection, const std::string& collection, drivers::changes::SourceMark mark,
+                                        const drivers::changes::ChangeWarnings& warnings) const {
+  if (next_writer_.empty() || is_denied_) return core::ok();
+  Document filter, entry;
+  filter.text("_id", drivers::changes::mark_name(collection));
+  FLEXI_TRY(const auto found, find_one(connection, kCursorCollection, filter));
+  const drivers::changes::SourceMark stored{.source = found.view()["source"].integer(), .snapshot = found.view()["snapshot"].integer()};
+  const auto has_rows = [&]() -> Result<bool> {
+    FLEXI_TRY(const auto any, find_id(connection, collection, {}));
+    return any.has_value();
+  };
+  FLEXI_TRY(const auto next, warnings.check_source(collection, stored, mark, has_rows));
+  if (!next) return core::ok();
+  entry.document("q", filter).document("u", Document().int64("source", next->source).int64("snapshot", next->snapshot)).boolean("upsert", true);
+  FLEXI_TRY(connection.write_all(update_command(kCursorCollection, entry)));
+  return core::ok();
+}
+
 Result<void> MirrorCursor::save_targets(Connection& connection, const Document& targets) {
   FLEXI_TRY(set(connection, Document().document("targets", targets)));
   return core::ok();

@@ -9,6 +9,7 @@
 //   first stored in `targets`, under its record's offset and the hash of its id.
 
 #include "connectors/mongodb/connection.hpp"
+#include "drivers/changes/change_warnings.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -27,6 +28,10 @@ class MirrorCursor {
   core::Result<void> check(Connection& connection, std::string_view writer);
   /// Waits for the majority, unless there is no cursor.
   core::Result<void> advance(Connection& connection, std::uint64_t offset);
+
+  /// Before the first change with this mark. It is stored as {_id: mark_name(), source, snapshot}.
+  core::Result<void> check_source(Connection& connection, const std::string& collection, drivers::changes::SourceMark mark,
+                                  const drivers::changes::ChangeWarnings& warnings) const;
 
   /// As of check().
   View targets() const { return stored_.view()["targets"].view(); }

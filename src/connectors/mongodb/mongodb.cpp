@@ -35,7 +35,7 @@ const Guarantee kSourceGuarantee{
     .conditions = {
         "On MongoDB 5.0 and later, a collection's snapshot that ends within five minutes (`minSnapshotHistoryWindowInSeconds`) shows exactly one "
         "moment.",
-        "Otherwise, the stream repeats changes that some documents already show. In an outbox, those are duplicates unless `id=` drops them.",
+        "Otherwise, the stream repeats changes that some documents already show. An outbox then warns of duplicates, which `id=` drops.",
         "The oplog must reach back to the source's position, and outlast each snapshot. If it does not, the source stops until it is reset.",
     }};
 

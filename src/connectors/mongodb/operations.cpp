@@ -33,8 +33,9 @@ Document equality_filter(const Document& row) {
 
 }  // namespace
 
-OperationBuilder::OperationBuilder(const Address& address, const WriteOptions& options)
-    : address_(address), options_(options), key_(runtime::parse_list(options.key)), converter_(options.fractions == "decimal"), parser_(options.events) {}
+OperationBuilder::OperationBuilder(const Address& address, const WriteOptions& options, const drivers::changes::ChangeWarnings& warnings)
+    : address_(address), options_(options), warnings_(warnings), key_(runtime::parse_list(options.key)), converter_(options.fractions == "decimal"),
+      parser_(options.events) {}
 
 Result<Operation> OperationBuilder::build(core::Outgoing& outgoing, Mirrors& mirrors) {
   Operation operation{.outgoing = &outgoing};
@@ -42,6 +43,8 @@ Result<Operation> OperationBuilder::build(core::Outgoing& outgoing, Mirrors& mir
   const auto* keyless = parsed.keyless;
   const auto& event = !keyless ? *parsed.event : keyless->after.kind == ChangeEvent::Kind::none ? keyless->before : keyless->after;
   if (event.kind == ChangeEvent::Kind::none || (event.kind == ChangeEvent::Kind::truncate && options_.clearing.never_clears())) return operation;
+  warnings_.note(event);
+  operation.mark = event.mark;
   FLEXI_TRY(operation.table, mirrors.find(event.schema, event.table));
   FLEXI_TRY(keyless ? add_keyless(*keyless, operation) : add_keyed(event, operation));
   return operation;

@@ -4,6 +4,7 @@
 #include "connectors/mongodb/extended_json.hpp"
 #include "connectors/mongodb/mirrors.hpp"
 #include "drivers/changes/change_event.hpp"
+#include "drivers/changes/change_warnings.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -13,6 +14,7 @@ struct Operation {
   Kind kind = Kind::none;
   core::Outgoing* outgoing = nullptr;
   MirroredTable* table = nullptr;
+  drivers::changes::SourceMark mark{};
   Document entry{};
   /// Of an update or delete without a key: the filter for documents that equal the former row. Its entry has no `q` yet.
   std::optional<Document> match{};
@@ -21,13 +23,14 @@ struct Operation {
 /// Lifetime/threads: one thread
 class OperationBuilder {
  public:
-  OperationBuilder(const Address& address, const WriteOptions& options);
+  OperationBuilder(const Address& address, const WriteOptions& options, const drivers::changes::ChangeWarnings& warnings);
 
   /// @return invalid_argument if the record cannot be applied, whatever the destination's state
   core::Result<Operation> build(core::Outgoing& outgoing, Mirrors& mirrors);
   /// For each collection without a definition, the fields that its _id is made of.
   std::map<std::string, std::string>& keys() { return keys_; }
   const std::map<std::string, std::string>& keys() const { return keys_; }
+  const JsonConverter& converter() const { return converter_; }
 
  private:
   using ChangeEvent = drivers::changes::ChangeEvent;
@@ -38,6 +41,7 @@ class OperationBuilder {
 
   const Address& address_;
   const WriteOptions& options_;
+  const drivers::changes::ChangeWarnings& warnings_;
   const std::vector<std::string> key_;
   JsonConverter converter_;
   drivers::changes::ChangeParser parser_;

@@ -31,7 +31,10 @@ class SnapshotReader {
       auto exact = read_documents(true);
       if (exact || capture_.connection.code() == 0) return exact;
     }
-    return read_documents(false);
+    FLEXI_TRY(read_documents(false));
+    if (capture_.writer.wants_updates() || capture_.intake.stopping()) return core::ok();
+    FLEXI_TRY(capture_.overlap_end, cluster_time(capture_.connection));
+    return core::ok();
   }
 
  private:

@@ -188,6 +188,10 @@ class StreamReader {
                         .after = change["fullDocument"].view(),
                         .update = change["updateDescription"].view(),
                         .cluster_time = change["clusterTime"].timestamp()};
+    if (op == 'c' && event.cluster_time <= capture_.overlap_end && std::exchange(capture_.overlap_end, 0) != 0)
+      intake_.report_notice("warning: " + capture_.address.name_of(name) +
+                            ": documents that were inserted during its snapshot may be read twice, unless ?id= drops them. " +
+                            "An exact snapshot needs MongoDB 5.0, and must end within minSnapshotHistoryWindowInSeconds");
     if (!needs_lookup(change)) return capture_.writer.add(event);
     const auto key = id_bytes(event.id) + name;
     FLEXI_TRY(looked_up_.contains(key) ? core::ok() : look_up(events));

@@ -29,7 +29,7 @@ const Guarantee kSourceGuarantee{
     .conditions = {
         "An integer cursor reads late commits too. An `INSERT` that has drawn its number and waits for a lock is awaited for ten minutes, or 1,000 "
         "later gaps.",
-        "With a time cursor, only `lag` covers late commits on a replica, or without the `PROCESS` privilege. No cursor sees deletes.",
+        "A time cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers late commits. No cursor sees deletes.",
         "An interrupted snapshot resumes if the primary key consists of numbers and short strings; otherwise that table starts again.",
         "For `changes`, `binlog_expire_logs_seconds` must exceed the longest outage and snapshot. A purged position or a restored server stops the "
         "source until it is reset.",

@@ -9,6 +9,7 @@ namespace flexi::connectors::postgres {
 
 using core::Result;
 using drivers::changes::ChangeEvent;
+using drivers::changes::SourceMark;
 using Operation = PendingChanges::Operation;
 
 namespace {
@@ -43,6 +44,7 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   // A column may have been altered, and a cast to its former type would change values.
   if (start > described_at_ + kDefinitionLifetime) {
     mirrors_.clear();
+    checked_sources_.clear();
     described_at_ = start;
   }
   std::size_t count = 0;
@@ -70,6 +72,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
   const auto* event = parsed.event;
   if (event->kind == ChangeEvent::Kind::none || (event->kind == ChangeEvent::Kind::truncate && options_.clear.never_clears())) return true;
   FLEXI_TRY(const auto* mirror, mirror_of(*event));
+  FLEXI_TRY(check_source(*mirror, event->mark));
   if (event->kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
   FLEXI_TRY(converter_.convert(*event, *mirror));
   const bool removes = event->kind == ChangeEvent::Kind::remove;
@@ -93,6 +96,24 @@ Result<bool> ChangeApplier::truncate(const Mirror& mirror) {
     if (deleted.touched() < kRowsPerDelete) return true;
   } while (std::chrono::steady_clock::now() < deadline_);
   return false;
+}
+
+Result<void> ChangeApplier::check_source(const Mirror& mirror, SourceMark mark) {
+  if (options_.create || !cursor_ || !checked_sources_.insert({&mirror, mark}).second || options_.clear.never_clears()) return core::ok();
+  const auto name = pg::text(drivers::changes::mark_name(mirror.name));
+  FLEXI_TRY(const auto row, execute(mirror, {}, "SELECT last_offset, accepted_until FROM " + cursor_->table() + " WHERE writer = $1::text", {name}));
+  const auto stored = row.size() > 0 ? SourceMark{.source = row.integer(0, 0), .snapshot = row.integer(0, 1)} : SourceMark();
+  const auto has_rows = [&]() -> Result<bool> {
+    FLEXI_TRY(flush(mirror));
+    FLEXI_TRY(const auto rows, execute(mirror, {}, "SELECT FROM " + mirror.scope + " LIMIT 1", {}));
+    return rows.size() > 0;
+  };
+  FLEXI_TRY(const auto next, warnings_.check_source(mirror.address.table, stored, mark, has_rows));
+  if (!next) return core::ok();
+  const auto sql =
+      "INSERT INTO " + cursor_->table() + " VALUES ($1::text, $2::bigint, $3::bigint) ON CONFLICT (writer) DO UPDATE SET last_offset = $2, accepted_until = $3";
+  FLEXI_TRY(execute(mirror, {}, sql, {name, pg::number(next->source), pg::number(next->snapshot)}));
+  return core::ok();
 }
 
 /// A source that was reset does not know of its earlier snapshot. The row "snapshot:WRITER:TABLE" of the cursor table has the LSN of the current one.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "connectors/postgres/change_converter.hpp"
 #include "connectors/postgres/pending_changes.hpp"
@@ -18,8 +19,10 @@ class ChangeApplier {
 
   /// @param address without a table, each event goes to the table of its own name
   /// @param cursor null without a journal
-  ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers, const CursorRow* cursor)
-      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), parser_(options.events), converter_(options) {}
+  ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers, const CursorRow* cursor,
+                drivers::changes::ChangeWarnings& warnings)
+      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), warnings_(warnings), parser_(options.events),
+        converter_(options, warnings) {}
 
   /// Within a transaction, applies the first records.
   /// @return how many, or 0 if the first is a truncate that is not finished; invalid_argument if one of them is refused; any other error concerns the destination
@@ -35,11 +38,13 @@ class ChangeApplier {
   std::vector<std::int64_t> tables() const;
   std::set<std::string> take_warnings() { return converter_.take_warnings(); }
   void forget_definitions() { described_at_ = {}; }
+  void note_rollback() { checked_sources_.clear(); }
 
  private:
   /// These two return false if the table is not empty yet.
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
+  core::Result<void> check_source(const Mirror& mirror, drivers::changes::SourceMark mark);
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
   core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, bool is_replay);
   core::Result<const Mirror*> mirror_of(const drivers::changes::ChangeEvent& event);
@@ -67,11 +72,13 @@ class ChangeApplier {
   const WriteOptions& options_;
   TriggerPolicy& triggers_;
   const CursorRow* const cursor_;
+  drivers::changes::ChangeWarnings& warnings_;
   drivers::changes::ChangeParser parser_;
   ChangeConverter converter_;
   std::map<std::pair<std::string, std::string>, Mirror> mirrors_;  ///< by the events' schema and table
   std::chrono::steady_clock::time_point described_at_{}, deadline_{};
   std::map<const Mirror*, std::string> checked_snapshots_;  ///< their LSNs, in this transaction
+  std::set<std::pair<const Mirror*, drivers::changes::SourceMark>> checked_sources_;
   std::map<const Mirror*, PendingChanges> pending_;
   decltype(mirrors_)::const_pointer last_mirror_ = nullptr;
   std::set<std::string> tables_with_duplicates_;  ///< COPY has met a known key

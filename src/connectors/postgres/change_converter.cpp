@@ -60,6 +60,7 @@ Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mi
   row.cells.clear();
   reset.clear();
   texts_.clear();
+  change_warnings_.note(event);
   document_column_ = document_option_.empty() ? mirror.document : document_option_;
   FLEXI_TRY(add_key(event, mirror));
   if (event.kind == ChangeEvent::Kind::remove) return check_limits(event, mirror);
@@ -79,17 +80,10 @@ Result<void> ChangeConverter::add_key(const ChangeEvent& event, const Mirror& mi
     if (!column) return unmatched_field(mirror, event, field.name);
     change_.target.key.push_back(column);
     const bool is_document_key = event.is_document && !mirror.document.empty() && column->is_string();
-    if (event.is_document && event.key.size() == 1 && !is_document_key && !is_json_column(*column)) note_id_type(field, mirror);
+    if (event.is_document && event.key.size() == 1 && !is_document_key && !is_json_column(*column)) change_warnings_.note_id(mirror.address.table, field);
     FLEXI_TRY(is_document_key ? add_cell(*column, keep(tables::document_key(field))) : add_value(event, field, *column));
   }
   return core::ok();
-}
-
-void ChangeConverter::note_id_type(const JsonMember& id, const Mirror& mirror) {
-  const bool is_text = id.kind == JsonMember::Kind::string;
-  if (has_text_ids_.try_emplace(mirror.name, is_text).first->second == is_text) return;
-  warnings_.insert("the table " + mirror.address.table +
-                   " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use `flexiconnect mirror`");
 }
 
 /// A document has no type that its column could follow, so it does not wait.

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <deque>
-#include <map>
 #include <set>
 #include <utility>
 
 #include "connectors/postgres/mirror.hpp"
 #include "connectors/postgres/row_converter.hpp"
 #include "drivers/changes/change_event.hpp"
+#include "drivers/changes/change_warnings.hpp"
 #include "drivers/changes/foreign_values.hpp"
 #include "tables/extended_json.hpp"
 
@@ -24,7 +24,8 @@ struct RowChange {
 /// Lifetime/threads: one thread
 class ChangeConverter {
  public:
-  explicit ChangeConverter(const WriteOptions& options) : document_option_(options.document), may_round_(options.round) {}
+  ChangeConverter(const WriteOptions& options, drivers::changes::ChangeWarnings& warnings)
+      : change_warnings_(warnings), document_option_(options.document), may_round_(options.round) {}
 
   /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too narrow; invalid_argument for a wrong value
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
@@ -40,12 +41,12 @@ class ChangeConverter {
   core::Result<void> add_fields(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> check_limits(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
-  void note_id_type(const runtime::JsonMember& id, const Mirror& mirror);
   core::Result<void> add_cell(const Column& column, Cell cell);
   core::Result<void> add_value(const drivers::changes::ChangeEvent& event, const runtime::JsonMember& field, const Column& column);
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
 
+  drivers::changes::ChangeWarnings& change_warnings_;
   const std::string document_option_;
   std::string_view document_column_;  ///< of the current mirror
   const bool may_round_;
@@ -53,7 +54,6 @@ class ChangeConverter {
   drivers::changes::ForeignValues foreign_values_;
   std::deque<std::string> texts_;
   RowChange change_;
-  std::map<std::string, bool> has_text_ids_;  ///< by table, of its first document
   std::set<std::string> warnings_;
 };
 

@@ -84,6 +84,10 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (warn_ && std::exchange(last_warning_, warning) != warning) warn_(address_.name + ": " + warning);
   }
 
+  void warn_once(const std::string& warning) {
+    if (given_warnings_.insert(warning).second) warn(warning);
+  }
+
   Result<void> write(const core::Delivery& delivery) {
     context_.action = delivery.action;
     if (auto opened = open(delivery.writer); !opened) {
@@ -91,8 +95,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
       return opened;
     }
     FLEXI_TRY(store(delivery.records));
-    for (const auto& warning : applier_->take_warnings())
-      if (value_warnings_.insert(warning).second) warn(warning);
+    for (const auto& warning : applier_->take_warnings()) warn_once(warning);
     const auto is_replay = [](auto& record) { return record.stored && record.by_id && !record.id_from_caller; };
     if (cursor_ && std::ranges::any_of(delivery.records, is_replay))
       warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a replay, run `flexiconnect verify`");
@@ -121,7 +124,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     forget_tables();
     FLEXI_TRY(describe_home());
     if (auto prepared = prepare(writer); !prepared) return about(address_, std::move(prepared).error());
-    applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr);
+    applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr, change_warnings_);
     return core::ok();
   }
 
@@ -249,6 +252,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     FLEXI_TRY(begin());
     FLEXI_TRY(fence_ ? fence_->check(home_) : core::ok());
     auto applied = applier_->apply(records);
+    if (!applied) applier_->note_rollback();
     if (applied && applied.value() > 0 && cursor_) {
       FLEXI_TRY(cursor_->advance(home_, records.first(applied.value())));
     }
@@ -260,7 +264,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
   const TableAddress address_;
   const WriteOptions options_;
-  std::set<std::string> value_warnings_;  ///< each is given once
+  std::set<std::string> given_warnings_;
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(warning); }};
   TriggerPolicy triggers_;
   tables::MirrorCheckpoint applied_;
   bool suspects_record_ = false;

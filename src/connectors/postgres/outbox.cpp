@@ -58,6 +58,17 @@ std::vector<std::string> json_array_warnings(const Table& table, const SourceCol
   return warnings;
 }
 
+/// SQL that puts '1' before the message if an array has explicit bounds, and otherwise '0'. Empty: there are no arrays.
+std::string bounds_flag(const tables::Schema& schema) {
+  std::string condition;
+  for (const auto& column : schema.columns) {
+    if (!column.is_array) continue;
+    const auto array = "t." + quoted_name(column.name);
+    condition += " OR array_lower(" + array + ", 1) <> 1 OR array_ndims(" + array + ") > 1 AND array_dims(" + array + ") ~ '[[](?!1:)'";
+  }
+  return condition.empty() ? "" : "CASE WHEN false" + condition + " THEN '1' ELSE '0' END || ";
+}
+
 }  // namespace
 
 bool Outbox::is_integer(const Column* column) {
@@ -98,8 +109,8 @@ std::string Outbox::select() const {
   for (const auto i : schema_.json_columns())
     json_nulls += "CASE btrim(t." + quoted_name(schema_.schema().columns[i].name) + "::text) WHEN 'null' THEN '1' ELSE '0' END || ";
   // The comparison of oids hides the rows of a table that has just replaced ours.
-  return "SELECT " + cursor_ + "::bigint, " + json_nulls + message_ + " FROM " + address_->table + " AS t WHERE " + literal(address_->table) +
-         "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
+  return "SELECT " + cursor_ + "::bigint, " + json_nulls + bounds_flag(schema_.schema()) + message_ + " FROM " + address_->table + " AS t WHERE " +
+         literal(address_->table) + "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
 }
 
 Result<void> Outbox::begin_read() {
@@ -222,6 +233,7 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
   std::int64_t number = 0;
   std::string message;
   bool is_null = false, repeated = false;
+  const std::size_t flag_bytes = bounds_flag(schema_.schema()).empty() ? 0 : 1;
   const auto release = [&] {
     if (rows > 0 && rows <= limit && !repeated) handler(number, is_null ? std::nullopt : std::optional<std::string_view>(message));
   };
@@ -236,7 +248,9 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     number = next;
     is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
     json_nulls_ = row.substr(kMessageAt, schema_.json_columns().size());
-    message = row.substr(kMessageAt + json_nulls_.size());
+    row.remove_prefix(kMessageAt + json_nulls_.size());
+    has_lost_bounds_ |= flag_bytes > 0 && row.starts_with('1');
+    message = row.substr(flag_bytes);
   };
   auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)" + (reads_rows_ ? "; COMMIT" : ""), on_row, kQueryTimeout);
   if (!copied && copied.error().detail.starts_with("PostgreSQL 22021"))  // a SQL_ASCII database stores any bytes

@@ -41,6 +41,8 @@ class Outbox {
   std::string_view schema() { return schema_.text(json_nulls_); }
   /// Why rows or columns may be left out or changed. Empty: none will be.
   const std::vector<std::string>& warnings() const { return warnings_; }
+  /// Whether a row that was read had an array that does not begin at 1.
+  bool has_lost_bounds() const { return has_lost_bounds_; }
   core::Result<State> state();
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
@@ -73,7 +75,7 @@ class Outbox {
   std::vector<std::string> warnings_;
   RowSchema schema_;
   std::string json_nulls_;
-  bool reads_rows_ = false, binary_ = false, calls_functions_ = false;
+  bool reads_rows_ = false, binary_ = false, calls_functions_ = false, has_lost_bounds_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -156,6 +156,8 @@ class TableReader {
   /// Pushes the page and sizes the next one. @return whether the page was full
   bool end_page() {
     const bool full = page_rows_ >= page_limit_;
+    if (outbox_.has_lost_bounds() && !std::exchange(has_warned_of_bounds_, true))
+      intake_.report_notice("warning: an array that does not begin at 1 loses its bounds (to keep them, read a view that casts the column to text)");
     push();
     if (page_rows_ > 0) page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
     page_rows_ = page_bytes_ = 0;
@@ -211,7 +213,7 @@ class TableReader {
   const milliseconds poll_;
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
-  bool changed_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
+  bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
 class TableSource final : public core::Source, public core::CheckpointLineage {

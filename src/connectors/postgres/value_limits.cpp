@@ -17,11 +17,12 @@ constexpr std::string_view kDecimalDigits = "0123456789";
 
 /// Follows domains and arrays down to their base types.
 constexpr const char* kSelectBaseTypes = R"(
-WITH RECURSIVE resolved(name, type, modifier) AS (
-  SELECT attname::text, atttypid, atttypmod FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT attisdropped UNION ALL
-  SELECT name, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod)
+WITH RECURSIVE resolved(name, place, type, modifier) AS (
+  SELECT attname::text, row_number() OVER (ORDER BY attnum) - 1, atttypid, atttypmod FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT attisdropped
+  UNION ALL
+  SELECT name, place, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod)
   FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd' OR typcategory = 'A')
-SELECT name, type::regtype::text, modifier::bigint, typtype = 'e', enumlabel::text
+SELECT name, type::regtype::text, modifier::bigint, typtype = 'e', enumlabel::text, typrelid::bigint, place
 FROM resolved JOIN pg_type t ON t.oid = type LEFT JOIN pg_enum ON enumtypid = type WHERE typtype <> 'd' AND typcategory <> 'A')";
 
 /// The magnitude digits × 10^exponent, without leading or trailing zeros.
@@ -95,6 +96,43 @@ std::vector<std::string> elements_of_cell(std::string_view text) {
   return elements;
 }
 
+/// @param literal such as (1.5,"a ""b""")
+std::vector<std::string> fields_of_record(std::string_view literal) {
+  std::vector<std::string> fields(1);
+  bool is_quoted = false;
+  for (std::size_t at = 1; at + 1 < literal.size(); ++at) {
+    const char c = literal[at];
+    if (c == '\\' || (is_quoted && c == '"' && literal[at + 1] == '"')) fields.back() += literal[++at];
+    else if (c == '"') is_quoted = !is_quoted;
+    else if (c == ',' && !is_quoted) fields.emplace_back();
+    else fields.back() += c;
+  }
+  return fields;
+}
+
+/// @param value a literal or a JSON object
+bool fits_record(std::string_view value, const std::vector<ValueLimit>& limits) {
+  if (value.starts_with('(')) {
+    const auto fields = fields_of_record(value);
+    return std::ranges::all_of(limits, [&fields](auto& limit) { return limit.index >= fields.size() || limit.fits(fields[limit.index]); });
+  }
+  if (!value.starts_with('{')) return true;
+  runtime::JsonMembers object;
+  return !object.parse(value) || std::ranges::all_of(object.members(), [&limits](auto& member) {
+    const auto limit = std::ranges::find(limits, member.name, &ValueLimit::name);
+    return limit == limits.end() || limit->fits(member.text);
+  });
+}
+
+/// Leaves out enums, because the server refuses an unknown label.
+core::Result<std::optional<ValueLimit>> limit_of_composite(pg::BlockingConnection& connection, std::int64_t relation) {
+  FLEXI_TRY(const auto fields, read_value_limits(connection, relation));
+  ValueLimit limit{.kind = ValueLimit::Kind::composite};
+  for (const auto& [name, field] : fields)
+    if (field.kind != ValueLimit::Kind::label) limit.fields.push_back(field);
+  return limit.fields.empty() ? std::nullopt : std::optional(std::move(limit));
+}
+
 std::optional<ValueLimit> limit_of_type(std::string_view type, int modifier) {
   using Kind = ValueLimit::Kind;
   if (type == "real") return ValueLimit{.kind = Kind::real};
@@ -116,6 +154,7 @@ bool ValueLimit::fits(std::string_view value) const {
     case Kind::seconds: return fits_seconds(value, scale);
     case Kind::date: return !has_time_of_day(value);
     case Kind::label: return labels.contains(value);
+    case Kind::composite: return fits_record(value, fields);
     case Kind::decimal: break;
   }
   const auto number = parse_decimal(value);
@@ -123,9 +162,9 @@ bool ValueLimit::fits(std::string_view value) const {
 }
 
 std::optional<std::string> ValueLimit::find_misfit(std::string_view cell, const Column& column) const {
-  if (!column.is_structured()) return fits(cell) ? std::nullopt : std::optional<std::string>(cell);
+  if (!column.is_structured() || (column.category == 'C' && cell.starts_with('{'))) return fits(cell) ? std::nullopt : std::optional<std::string>(cell);
   auto elements = elements_of_cell(cell);
-  if (cell.starts_with('"')) {  // a literal, such as "[0:1]={1,2}"
+  if (cell.starts_with('"') && column.category == 'A') {  // a literal, such as "[0:1]={1,2}"
     const auto literal = elements.front();
     elements = elements_of_cell(std::string_view(literal).substr(std::min(literal.find('{'), literal.size())));
   }
@@ -139,10 +178,15 @@ core::Result<ValueLimits> read_value_limits(pg::BlockingConnection& connection, 
   ValueLimits limits;
   for (int row = 0; row < rows.size(); ++row) {
     const std::string type(rows.text(row, 1));
-    const auto limit =
+    auto limit =
         rows.integer(row, 3) != 0 ? ValueLimit{.kind = ValueLimit::Kind::label, .enum_type = type} : limit_of_type(type, static_cast<int>(rows.integer(row, 2)));
+    if (const auto relation = rows.integer(row, 5); relation != 0) {
+      FLEXI_TRY(limit, limit_of_composite(connection, relation));
+    }
     if (!limit) continue;
-    auto& labels = limits.try_emplace(std::string(rows.text(row, 0)), *limit).first->second.labels;
+    limit->name = rows.text(row, 0);
+    limit->index = static_cast<std::size_t>(rows.integer(row, 6));
+    auto& labels = limits.try_emplace(limit->name, *limit).first->second.labels;
     if (!rows.is_null(row, 4)) labels.emplace(rows.text(row, 4));
   }
   return limits;

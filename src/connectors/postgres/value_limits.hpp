@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "connectors/postgres/table.hpp"
 
@@ -12,12 +13,15 @@ namespace flexi::connectors::postgres {
 
 /// The values that a column, or each element of an array column, stores exactly.
 struct ValueLimit {
-  enum class Kind { decimal, real, double_precision, seconds, date, label };
+  enum class Kind { decimal, real, double_precision, seconds, date, label, composite };
 
   Kind kind = Kind::decimal;
   int scale = 0;  ///< decimal, seconds: the digits after the point
   std::string enum_type{};
   std::set<std::string, std::less<>> labels{};
+  std::vector<ValueLimit> fields{};  ///< composite: those that have a limit
+  std::string name{};                ///< of the column or field
+  std::size_t index = 0;             ///< likewise, among those that are not dropped
 
   /// A malformed number or time fits, because the server refuses it.
   bool fits(std::string_view value) const;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "connectors/sqlite/converter.hpp"
 #include "connectors/sqlite/destination.hpp"
@@ -20,13 +21,15 @@ namespace flexi::connectors::sqlite {
 using core::Result;
 
 using drivers::changes::ChangeEvent;
+using drivers::changes::SourceMark;
 using runtime::JsonMember;
 
 namespace {
 
 class ChangeApplier final : public Applier {
  public:
-  ChangeApplier(Session& session, const WriteOptions& options) : session_(session), options_(options), converter_(options.round), parser_(options.events) {}
+  ChangeApplier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings)
+      : session_(session), options_(options), warnings_(warnings), converter_(options.round), parser_(options.events) {}
 
   Result<void> begin(const core::Delivery& delivery) override {
     action_ = delivery.action;
@@ -53,6 +56,7 @@ class ChangeApplier final : public Applier {
     TableWriter writer;
     CatalogEntry entry;
     tables::ParsedSchemas schemas;
+    std::set<SourceMark> checked_sources;
     const tables::Schema* source = nullptr;  ///< of the current change
   };
 
@@ -97,12 +101,25 @@ class ChangeApplier final : public Applier {
     const auto& event = *parsed.event;
     if (event.kind == ChangeEvent::Kind::none) return core::ok();
     FLEXI_TRY(auto* mirror, mirror_of(event, outgoing));
+    FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
     FLEXI_TRY(convert(event, *mirror));
     if (event.kind == ChangeEvent::Kind::remove) return mirror->writer.remove(key_);
     if (!event.is_document) return mirror->writer.upsert(key_);
     FLEXI_TRY(mirror->writer.remove(key_));  // a field that the document lacks resets its column
     return mirror->writer.insert();
+  }
+
+  Result<void> check_source(Mirror& mirror, SourceMark mark) {
+    if (options_.create || writer_name_.empty() || !mirror.checked_sources.insert(mark).second || options_.clear.never_clears()) return core::ok();
+    const auto name = drivers::changes::mark_name(runtime::in_lower_case(table_name_));
+    SourceMark stored;
+    FLEXI_TRY(stored.source, session_.run("SELECT last_offset FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
+    FLEXI_TRY(stored.snapshot, session_.run("SELECT accepted_until FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
+    FLEXI_TRY(const auto next, warnings_.check_source(table_name_, stored, mark, [this] { return has_rows(session_, table_name_); }));
+    if (!next) return core::ok();
+    FLEXI_TRY(session_.run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)", {text_value(name), integer_value(next->source), integer_value(next->snapshot)}));
+    return core::ok();
   }
 
   Result<void> truncate(Mirror& mirror) {
@@ -152,11 +169,13 @@ class ChangeApplier final : public Applier {
     converter_.begin_row({.schema = mirror.source, .is_document = event.is_document});
     mirror.writer.begin_row();
     key_.clear();
+    warnings_.note(event);
     for (auto field : event.key) {
       const auto* column = table.find_similar(field.name);
       if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
       if (!column) return missing_column(field.name);
       if (has_document_key) field = {.name = field.name, .kind = JsonMember::Kind::string, .text = converter_.keep(tables::document_key(field))};
+      else if (event.is_document && event.key.size() == 1 && column->affinity != Affinity::none) warnings_.note_id(table_name_, field);
       FLEXI_TRY(set_field(event, field, *column, mirror.writer));
       key_.push_back(column);
     }
@@ -196,6 +215,7 @@ class ChangeApplier final : public Applier {
 
   Session& session_;
   const WriteOptions& options_;
+  drivers::changes::ChangeWarnings& warnings_;
   Converter converter_;
   drivers::changes::ChangeParser parser_;
   drivers::changes::ForeignValues foreign_values_;
@@ -206,6 +226,8 @@ class ChangeApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options) { return std::make_unique<ChangeApplier>(session, options); }
+std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings) {
+  return std::make_unique<ChangeApplier>(session, options, warnings);
+}
 
 }  // namespace flexi::connectors::sqlite

@@ -136,7 +136,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     FLEXI_TRY(session_->execute("BEGIN IMMEDIATE"));
     FLEXI_TRY(const auto version, session_->run("PRAGMA data_version"));
     if (std::exchange(data_version_, version) != version || !applier_)
-      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_) : make_row_applier(*session_, options_);
+      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, change_warnings_) : make_row_applier(*session_, options_);
     FLEXI_TRY(applier_->begin(delivery));
     if (delivery.writer.empty()) return Cursor();
     FLEXI_TRY(session_->execute("CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, last_offset INTEGER, accepted_until INTEGER)"));
@@ -167,6 +167,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
 
   const Address address_;
   const WriteOptions options_;
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address_.name + ": " + warning); }};
   std::unique_ptr<Session> session_;
   std::unique_ptr<Applier> applier_;
   std::optional<std::int64_t> fence_;

@@ -8,6 +8,7 @@
 #include "connectors/sqlite/address.hpp"
 #include "connectors/sqlite/session.hpp"
 #include "core/destination.hpp"
+#include "drivers/changes/change_warnings.hpp"
 #include "tables/control_event.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -27,7 +28,7 @@ class Applier {
 };
 
 std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options);
-std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options);
+std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings);
 
 /// Creates or widens the table of `options`, so that it takes these rows. @return whether it has changed
 core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options, std::span<const core::Outgoing> records);

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/changes/change_event.hpp"
 
+#include <initializer_list>
+
 #include "drivers/changes/debezium/envelope.hpp"
 #include "drivers/changes/debezium/reader.hpp"
 #include "drivers/changes/event_json.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::drivers::changes {
 
@@ -14,12 +17,19 @@ namespace {
 
 core::Error not_an_event() { return core::invalid_argument("apply=changes takes change events: JSON objects whose \"op\" is c, r, u, d or t"); }
 
+std::int64_t mark_digest(std::initializer_list<std::string_view> parts) {
+  std::uint64_t digest = 0;
+  for (const auto part : parts) digest = runtime::murmur64(part, digest);
+  return static_cast<std::int64_t>(digest >> 1 | 1);
+}
+
 /// The member "source". All events of a table's snapshot have the same, so it is parsed only when it changes.
 class EventSource {
  public:
   std::string_view schema, table, lsn;
   bool is_document = false, allows_keyless = false;
-  bool is_debezium = false;
+  SourceMark mark{.source = mark_digest({}), .snapshot = mark_digest({})};
+  bool is_debezium = false, is_postgres = false;
   bool is_ours = false;  ///< in either format
 
   /// @return false: it is a malformed object
@@ -39,12 +49,17 @@ class EventSource {
     const auto connector = member_text(members, "connector"), version = member_text(members, "version");
     const auto* snapshot = find_member(members, "snapshot");
     is_document = connector == "mongodb";
-    allows_keyless = connector == "postgresql" || connector == "sqlite" || connector == "mysql";
+    is_postgres = connector == "postgresql";
+    allows_keyless = is_postgres || connector == "sqlite" || connector == "mysql";
     is_debezium = !version.empty() && !connector.empty();
     is_ours = version.empty() ? snapshot && snapshot->kind == JsonMember::Kind::scalar : version == kOwnVersion;
     schema = member_text(members, "schema");
     table = member_text(members, is_document ? "collection" : "table");
     lsn = member_text(members, "lsn");
+    mark.source = mark_digest({member_text(members, "db"), schema, table});
+    // Other programs' positions can differ between the rows of one snapshot.
+    if (!is_ours) mark.snapshot = mark_digest({});
+    else mark.snapshot = is_document ? mark_digest({member_text(members, "ts_ms"), member_text(members, "ord")}) : mark_digest({lsn});
   }
 
   std::string text_;
@@ -106,6 +121,7 @@ class ChangeParser::Impl {
     if (source_.is_document) return debezium_.convert_documents(json_, source_.is_ours);
     origin_ = {.row_type = debezium_.row_type(), .is_debezium = source_.is_debezium || is_declared_, .is_declared = is_declared_};
     if (origin_.row_type || !is_plain_) foreign_ = &origin_;
+    if (origin_.row_type && source_.is_postgres && !source_.is_ours) origin_.loss = find_postgres_loss(*origin_.row_type, json_.after.fields);
     return debezium_.convert_rows(json_, op_);
   }
 
@@ -114,6 +130,7 @@ class ChangeParser::Impl {
     event.is_document = source_.is_document;
     event.schema = source_.schema;
     event.table = source_.table;
+    event.mark = {.source = source_.mark.source, .snapshot = op_ == 'r' ? source_.mark.snapshot : 0};
     event.foreign = foreign_;
     event.after.clear();
     event.unchanged.clear();

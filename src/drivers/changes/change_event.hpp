@@ -3,6 +3,8 @@
 
 // Reads change events for `apply=changes`. Their formats are in docs/guides/changes.md and debezium.md.
 
+#include <compare>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,6 +23,15 @@ struct ForeignOrigin {
   const ConnectType* row_type = nullptr;  ///< the schema by which they were converted; null: it had none
   bool is_debezium = false;  ///< by its source or the option
   bool is_declared = false;  ///< by events=debezium
+  std::string_view loss{};   ///< a warning, if the event shows that a setting of Debezium changes values
+};
+
+/// Where a change comes from, as positive digests, which destinations store.
+struct SourceMark {
+  std::int64_t source = 0;    ///< of the names of its database and table
+  std::int64_t snapshot = 0;  ///< the same when a snapshot resumes; 0: it is no row of a snapshot
+
+  friend auto operator<=>(const SourceMark&, const SourceMark&) = default;
 };
 
 struct ChangeEvent {
@@ -30,6 +41,7 @@ struct ChangeEvent {
   bool is_insert = false;
   bool is_document = false;  ///< `after` is a whole MongoDB document, so a field that it lacks has been removed
   std::string schema{}, table{};
+  SourceMark mark{};
   std::vector<runtime::JsonMember> key{}, after{};
   std::vector<std::string> unchanged{};   ///< columns that keep their values, and are not in `after`
   std::vector<std::string> json_nulls{};  ///< columns whose null is JSON's, not SQL's

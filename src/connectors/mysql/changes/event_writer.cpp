@@ -37,10 +37,11 @@ RowLayout::RowLayout(const std::string& database, const Table& table)
   if (std::ranges::count(key, columns.size()) > 0) key.clear();
 }
 
-// Destinations tell the snapshots of a table without a key apart by "lsn".
-void EventWriter::begin_snapshot() {
+// Destinations tell snapshots apart by "lsn". One with a key can resume, so its "lsn" changes only at a reset.
+void EventWriter::begin_snapshot(const RowLayout& layout) {
   const auto micros = core::to_unix_micros(std::chrono::system_clock::now());
-  stamp_ = R"(,"snapshot":true,"ts_ms":)" + std::to_string(micros / 1000) + R"(,"lsn":)" + std::to_string(micros) + "}}";
+  const auto lsn = layout.key.empty() ? static_cast<std::uint64_t>(micros) : position_.start_micros;
+  stamp_ = R"(,"snapshot":true,"ts_ms":)" + std::to_string(micros / 1000) + R"(,"lsn":)" + std::to_string(lsn) + "}}";
 }
 
 void EventWriter::begin_transaction(const Landmark& transaction) {

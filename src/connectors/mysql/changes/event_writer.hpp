@@ -34,7 +34,7 @@ class EventWriter {
   EventWriter(core::Intake& intake, Position& position) : intake_(intake), position_(position) {}
 
   /// These set what the following events say of their source.
-  void begin_snapshot();
+  void begin_snapshot(const RowLayout& layout);
   void begin_transaction(const Landmark& transaction);
   /// An update that changes the key, if only its case, becomes a delete and an insert. @return as Intake::add()
   bool add(const RowLayout& layout, const RowEvent& event);

@@ -42,7 +42,7 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   const bool resumes = own.state == Capture::State::copying && is_ordered && !own.last_key.empty() && definition == own.definition();
   capture.intake.report_notice((resumes ? "resuming the snapshot of " : "reading a snapshot of ") + table.name);
   capture.intake.report_connected();
-  capture.writer.begin_snapshot();
+  capture.writer.begin_snapshot(layout);
   if (!resumes) {
     own.state = Capture::State::copying;
     own.snapshot = included;

@@ -48,7 +48,9 @@ class TimeCursorReader {
     if (Clock::now() < next_check_) return core::ok();
     // Varies, so that two sources do not keep asking at the same moment.
     next_check_ = Clock::now() + kTransactionCheckInterval + Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
-    FLEXI_TRY(const auto now, scanner_.query("SELECT unix_timestamp()"));
+    FLEXI_TRY(const auto now, scanner_.query("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF')"));
+    if (now.at(0)[1] == "1" && !std::exchange(has_warned_of_replica_, true))
+      warn("the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time: read the primary, or use ?changes=");
     FLEXI_TRY(scanner_.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
     FLEXI_TRY(scanner_.query("START TRANSACTION WITH CONSISTENT SNAPSHOT"));
     const auto age = scanner_.query("SELECT timestampdiff(SECOND, min(trx_started), max(IF(trx_mysql_thread_id = connection_id() AND instr(trx_query, " +
@@ -112,7 +114,7 @@ class TimeCursorReader {
   tables::ScanPosition position_;
   std::int64_t oldest_seconds_ = 0;  ///< Unix time, by the server's clock
   Clock::time_point next_check_, caught_up_at_ = Clock::now();
-  bool was_late_ = false;
+  bool was_late_ = false, has_warned_of_replica_ = false;
 };
 
 }  // namespace

@@ -39,6 +39,7 @@ class TableSnapshot {
     }
     capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of " : "resuming the snapshot of ") + table_.quoted());
     if (position_.last_key.empty()) start(control);
+    else event_.lsn = first_start_lsn();
     event_.after = &row_;
     auto copied = capture_.catalog.connection().copy_out(
         query(), [this](std::string_view line) { add_row(line); }, kSnapshotSilence);
@@ -57,6 +58,12 @@ class TableSnapshot {
   std::string fingerprint() const {
     const auto& version = table_.version;
     return table_.fingerprint + (capture_.intake.needs_control_events() ? std::to_string(version.attributes + version.rows + version.objects) : "");
+  }
+
+  /// Destinations take another LSN for a new snapshot.
+  Lsn first_start_lsn() const {
+    const auto found = position_.snapshot_lsns.find(table_.quoted());
+    return found == position_.snapshot_lsns.end() ? position_.lsn : found->second;
   }
 
   void start(const tables::ControlEvent& control) {

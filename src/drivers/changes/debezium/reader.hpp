@@ -11,6 +11,9 @@
 
 namespace flexi::drivers::changes {
 
+/// @param row of Debezium's PostgreSQL connector, not yet converted @return ForeignOrigin::loss
+std::string_view find_postgres_loss(const ConnectType& row_type, const Members& row);
+
 /// Converts the rows of another program's event to the forms of our own, as far as its schemas tell.
 /// Lifetime/threads: one thread; all results are valid until reset()
 class DebeziumReader {

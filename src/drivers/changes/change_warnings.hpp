@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Finds changes that apply without an error, but leave a mirror different from its source.
+//
+// Format: without `create=yes`, the entry mark_name() of `flexiconnect_cursors` has the SourceMark of a table's latest changes. In SQL, its source is in
+//   last_offset and its snapshot in accepted_until.
+// Invariant: the mark is stored no later than the first of those changes, so a resumed snapshot does not pass for a new one.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/result.hpp"
+#include "drivers/changes/change_event.hpp"
+
+namespace flexi::drivers::changes {
+
+std::string mark_name(std::string_view table);
+
+/// Lifetime/threads: the destination's
+class ChangeWarnings {
+ public:
+  /// @param warn is given the same text repeatedly
+  explicit ChangeWarnings(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
+
+  /// For every event.
+  void note(const ChangeEvent& event) const {
+    if (event.foreign && !event.foreign->loss.empty()) warn_(std::string(event.foreign->loss));
+  }
+  /// For a document's id, if its column does not keep the type.
+  void note_id(const std::string& table, const runtime::JsonMember& id);
+  /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none: it stays
+  core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
+                                                       const std::function<core::Result<bool>()>& has_rows) const;
+
+ private:
+  const std::function<void(const std::string&)> warn_;
+  std::map<std::string, bool> has_text_ids_;  ///< by table, of its first document
+  std::set<std::string> mixed_tables_;
+};
+
+}  // namespace flexi::drivers::changes
