@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/changes/debezium/reader.hpp"
 
+#include "drivers/changes/debezium/decimals.hpp"
 #include "drivers/changes/debezium/documents.hpp"
 #include "drivers/changes/debezium/envelope.hpp"
 #include "drivers/changes/debezium/times.hpp"
