@@ -7,6 +7,7 @@ import sqlite3
 import types
 import uuid
 
+import mysql_server
 import pymongo
 import pytest
 from change_support import Database, logical_server, mongo, pair, shop  # noqa: F401, I001  first: it extends the import path
@@ -19,7 +20,7 @@ TABLE = "CREATE TABLE t (id int PRIMARY KEY)"
 NOT_EMPTY, SHARED = "is not empty at the start of a snapshot", "several source tables"
 
 
-@pytest.fixture(params=["postgres", "sqlite", "mongodb"])
+@pytest.fixture(params=["postgres", "sqlite", "mongodb", "mysql"])
 def table(request, tmp_path):
     """An empty table `t`: its address as a mirror and as a change source, and a function that inserts ids."""
     if request.param == "mongodb":
@@ -81,7 +82,7 @@ def test_the_mark_keeps_its_stored_format(shop, tmp_path):
     assert shop.sql("SELECT * FROM flexiconnect_cursors WHERE writer ~ '^source:'") == [("source:2155060347672357624", 6843587503338612345, 373381414563750981)]
 
 
-@pytest.mark.parametrize("table", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("table", ["sqlite", "mysql"], indirect=True)
 def test_ids_of_several_types(table, tmp_path):
     events = [{"op": "c", "key": {"_id": key}, "after": {"_id": key}, "source": {"connector": "mongodb", "collection": "t"}} for key in (1, 2, "1", "2")]
     assert "several types" not in send(tmp_path, table.to, *events[:2])
@@ -173,3 +174,21 @@ def test_a_time_cursor_on_a_mysql_replica(binlog_server, tmp_path):
     for is_replica in (1, 0):
         database.sql(f"SET GLOBAL read_only = {is_replica}")
         assert run_copy(tmp_path, database.url("/t?cursor=at"), "-", "--drain").said.count("On a replica") == is_replica
+
+
+def test_a_replay_into_mysql(binlog_server, tmp_path):
+    database = MysqlDatabase(binlog_server)
+    database.sql(TABLE)
+    assert "overwrites later" not in send(tmp_path, database.url("/t?upsert=id"), {"id": 1}, {"id": 2, "n": 1}, status=1)
+    database.sql("ALTER TABLE t ADD n int")
+    assert "overwrites later" in run_copy(tmp_path, "in.jsonl", database.url("/t?upsert=id"), "--retry-failed").said
+
+
+def test_a_mysql_user_who_cannot_see_triggers(binlog_server, tmp_path):
+    database = MysqlDatabase(binlog_server)
+    user = database.name
+    database.sql(f"{TABLE}; CREATE USER {user} IDENTIFIED BY '{mysql_server.PASSWORD}'")
+    for privileges, count in (("SELECT, INSERT, UPDATE, DELETE, CREATE", int(not mysql_server.IS_MARIADB)), ("TRIGGER", 0)):
+        database.sql(f"GRANT {privileges} ON {database.name}.* TO {user}")
+        said = send(tmp_path, database.url("/t?apply=changes", login=f"{user}:{mysql_server.PASSWORD}"), event("c", 1))
+        assert said.count("cannot see triggers") == count

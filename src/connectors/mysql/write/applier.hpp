@@ -8,6 +8,7 @@
 #include "connectors/mysql/options.hpp"
 #include "connectors/mysql/write/session.hpp"
 #include "core/destination.hpp"
+#include "drivers/changes/change_warnings.hpp"
 #include "tables/control_event.hpp"
 
 namespace flexi::connectors::mysql {
@@ -30,7 +31,8 @@ class Applier {
 };
 
 std::unique_ptr<Applier> make_row_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery);
-std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery);
+std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery,
+                                             drivers::changes::ChangeWarnings& warnings);
 
 /// Creates or widens the table, and updates its description. @param id the column for ids in a new table; empty: none @return as Applier::prepare()
 core::Result<std::size_t> fit_table_to_rows(WriteSession& session, const WriteOptions& options, const std::string& id, Table& table,

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "connectors/mysql/write/applier.hpp"
@@ -21,14 +22,15 @@ namespace flexi::connectors::mysql {
 using core::Result;
 
 using drivers::changes::ChangeEvent;
+using drivers::changes::SourceMark;
 using runtime::JsonMember;
 
 namespace {
 
 class ChangeApplier final : public Applier {
  public:
-  ChangeApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery)
-      : session_(session), options_(options), delivery_(delivery),
+  ChangeApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery, drivers::changes::ChangeWarnings& warnings)
+      : session_(session), options_(options), delivery_(delivery), warnings_(warnings),
         converter_{.may_round = options.round, .has_binary_json = !session.connection().is_mariadb()}, parser_(options.events) {}
 
   Result<void> open() override {
@@ -67,6 +69,7 @@ class ChangeApplier final : public Applier {
     RegistryEntry entry;
     TableWriter writer;
     std::string checked_snapshot;
+    std::set<SourceMark> checked_sources;
   };
 
   Result<void> name_table(std::string_view schema, std::string_view table) {
@@ -111,11 +114,26 @@ class ChangeApplier final : public Applier {
     const auto& event = *parsed.event;
     if (event.kind == ChangeEvent::Kind::none) return Outcome::queued;
     FLEXI_TRY(auto* mirror, mirror_of(event));
+    FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return is_first ? truncate(*mirror) : Outcome::postponed;
     FLEXI_TRY(convert(event, *mirror));
     auto& writer = mirror->writer;
     FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_) : event.unchanged.empty() ? writer.write(row_) : writer.write_partial(row_));
     return Outcome::queued;
+  }
+
+  Result<void> check_source(Mirror& mirror, SourceMark mark) {
+    if (options_.create || delivery_.writer.empty() || !mirror.checked_sources.insert(mark).second || options_.clear.never_clears()) return core::ok();
+    const auto name = drivers::changes::mark_name(table_name_);
+    FLEXI_TRY(session_.finish_write());  // load_cursor() would take its error for its own
+    FLEXI_TRY(const auto row, load_cursor(session_, name));
+    const SourceMark stored{.source = std::max<std::int64_t>(row.last_offset, 0), .snapshot = row.accepted_until};
+    const auto has_rows = [&]() -> Result<bool> {
+      FLEXI_TRY(mirror.writer.flush());
+      return session_.has_rows(table_name_);
+    };
+    FLEXI_TRY(const auto next, warnings_.check_source(table_name_, stored, mark, has_rows));
+    return next ? save_cursor(session_, name, {.last_offset = next->source, .accepted_until = next->snapshot}) : core::ok();
   }
 
   Result<Outcome> truncate(Mirror& mirror) {
@@ -166,6 +184,7 @@ class ChangeApplier final : public Applier {
     const auto& source = mirror.entry.definition;
     converter_.schema = &source;
     row_.clear();
+    warnings_.note(event);
     for (const auto& field : event.key) {
       const auto* column = table.find_similar(field.name);
       if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
@@ -173,6 +192,7 @@ class ChangeApplier final : public Applier {
       if (event.is_document && !source.document.empty()) {
         row_.add(*column, literal(tables::document_key(field)));
       } else {
+        if (event.is_document && event.key.size() == 1) warnings_.note_id(table_name_, field);
         FLEXI_TRY(add_field(event, field, *column));
       }
     }
@@ -216,6 +236,7 @@ class ChangeApplier final : public Applier {
   WriteSession& session_;
   const WriteOptions& options_;
   const core::Delivery delivery_;
+  drivers::changes::ChangeWarnings& warnings_;
   Converter converter_;
   drivers::changes::ChangeParser parser_;
   drivers::changes::ForeignValues foreign_values_;
@@ -227,8 +248,9 @@ class ChangeApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery) {
-  return std::make_unique<ChangeApplier>(session, options, delivery);
+std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery,
+                                             drivers::changes::ChangeWarnings& warnings) {
+  return std::make_unique<ChangeApplier>(session, options, delivery, warnings);
 }
 
 }  // namespace flexi::connectors::mysql

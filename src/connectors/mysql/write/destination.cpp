@@ -9,7 +9,7 @@
 #include "connectors/mysql/write/applier.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
 #include "drivers/endpoint/connection_pool.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "tables/mirror_checkpoint.hpp"
 
 namespace flexi::connectors::mysql {
@@ -22,7 +22,7 @@ std::string pool_key_of(const drivers::mysql::Login& login) {
   return quoted_names(std::vector{login.user, login.password, login.database, login.sslmode, login.sslrootcert, login.sslcert, login.sslkey});
 }
 
-class TableDestination final : public core::Destination, public drivers::WarningReporter {
+class TableDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   explicit TableDestination(WriteOptions options)
       : options_(std::move(options)), pool_(address().login.host + ":" + std::to_string(address().login.port), pool_key_of(address().login)) {}
@@ -30,7 +30,6 @@ class TableDestination final : public core::Destination, public drivers::Warning
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::size_t max_batch_records() const override { return 65'536; }  // each delivery begins with about ten queries
   std::uint64_t skipped_records() const override { return skipped_records_; }
-  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
   std::string checkpoint() const override { return applied_.str(); }
 
@@ -60,15 +59,27 @@ class TableDestination final : public core::Destination, public drivers::Warning
   static constexpr std::chrono::seconds kTimeSlice{1};
 
   const Address& address() const { return options_.address; }
+  bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
 
-  std::unique_ptr<Applier> make_applier(WriteSession& session, const core::Delivery& delivery) const {
-    return options_.is_mirror() ? make_change_applier(session, options_, delivery) : make_row_applier(session, options_, delivery);
+  std::unique_ptr<Applier> make_applier(WriteSession& session, const core::Delivery& delivery) {
+    return options_.is_mirror() ? make_change_applier(session, options_, delivery, change_warnings_) : make_row_applier(session, options_, delivery);
   }
 
   Result<void> check_durability(WriteSession& session) {
     FLEXI_TRY(const auto setting, session.query("SELECT @@innodb_flush_log_at_trx_commit IN (0, 2)"));
-    if (const auto warn = std::exchange(warn_, {}); setting.at(0)[0] == "1")
-      warn(address().login.host + ": a crash of this MySQL server can lose delivered rows. To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    if (setting.at(0)[0] == "1")
+      warn_once(address().login.host +
+                ": a crash of this MySQL server can lose delivered rows. To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    return core::ok();
+  }
+
+  /// Unlike MariaDB, MySQL lists a table's triggers only to a user with the privilege TRIGGER.
+  Result<void> check_trigger_privilege(WriteSession& session) {
+    if (!options_.is_mirror() || options_.triggers == "all" || session.connection().is_mariadb()) return core::ok();
+    FLEXI_TRY(const auto grants, session.query("SHOW GRANTS"));
+    const auto shows_triggers = [](auto& row) { return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON "); };
+    if (std::ranges::none_of(grants, shows_triggers))
+      warn_once(address().name + ": the user cannot see triggers, which could repeat effects that arrive as changes. Grant it TRIGGER, or add ?triggers=all");
     return core::ok();
   }
 
@@ -79,7 +90,11 @@ class TableDestination final : public core::Destination, public drivers::Warning
     }
     WriteSession session(*connection);
     FLEXI_TRY(session.configure(!options_.is_mirror()));
-    FLEXI_TRY(warn_ ? check_durability(session) : core::ok());
+    if (!is_server_checked_) {
+      FLEXI_TRY(check_durability(session));
+      FLEXI_TRY(check_trigger_privilege(session));
+      is_server_checked_ = true;
+    }
     writer_ = delivery.writer;
     FLEXI_TRY(writer_.empty() ? core::ok() : lock_writer(session, writer_, fence_));
     const auto applier = make_applier(session, delivery);
@@ -164,7 +179,8 @@ class TableDestination final : public core::Destination, public drivers::Warning
 
   const WriteOptions options_;
   drivers::ConnectionPool<Connection> pool_;
-  Warn warn_;  ///< empty once the server has been checked
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address().name + ": " + warning); }};
+  bool is_server_checked_ = false;
   std::optional<std::int64_t> fence_;
   std::string writer_;
   tables::MirrorCheckpoint applied_;
