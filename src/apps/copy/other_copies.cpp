@@ -10,6 +10,7 @@
 #include "apps/flows/endpoints.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "pipeline/spec.hpp"
+#include "runtime/url/url_parts.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
 namespace flexi::apps {
@@ -26,12 +27,10 @@ bool is_same_folder(const std::string& one, const std::string& other) {
 /// The canonical address with only the port of its last host, because a server can have any number of names.
 std::string without_host_names(const std::string& source) {
   auto address = canonical_address(source);
-  const auto scheme_end = address.find("://");
-  if (scheme_end == address.npos || address.starts_with("http")) return address;  // its record has no path
-  const auto begin = scheme_end + 3;
-  const auto hosts = address.substr(begin, address.find('/', begin) - begin);
-  const auto colon = hosts.find_last_not_of("0123456789");
-  return address.erase(begin, colon != hosts.npos && hosts[colon] == ':' ? colon : hosts.size());
+  const auto parts = runtime::split_url(address);
+  if (!parts.has_authority || parts.scheme.starts_with("http")) return address;  // its record has no path
+  const auto port = runtime::split_host_port(parts.hosts).port;
+  return address.erase(parts.authority_offset(), parts.authority.size() - (port ? port->size() + 1 : 0));
 }
 
 struct LockedCopy {

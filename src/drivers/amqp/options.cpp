@@ -109,20 +109,17 @@ std::string Endpoint::str() const {
 core::Result<Endpoint> parse_url(std::string_view url) {
   const auto hint = runtime::advice(runtime::read_login(url));
   const auto wrong = core::invalid_argument("RabbitMQ's address must be amqp://user:password@host:port/vhost, or amqps:// for TLS" + (hint.empty() ? "" : "; " + hint));
-  std::string copy(url);
-  // One slash and nothing behind it is the virtual host "": what everybody means is the default one.
-  const auto begin = copy.find("://");
-  if (begin == copy.npos || copy.find('\0') != copy.npos) return wrong;
+  const auto parts = runtime::split_at_login(url);
+  if (parts.prefix.empty() || url.find('\0') != url.npos) return wrong;
   // The library would take options for a part of the virtual host's name. Those of connections are settings here.
-  const auto last = copy.rfind('@');
-  if (const auto options = copy.find('?', last == copy.npos ? begin + 3 : last); options != copy.npos) {
-    for (const char* file : {"cert", "key", "verify"})
-      if (copy.find(file, options) != copy.npos)
-        return core::invalid_argument("TLS options in the query are not supported: use the settings amqp.tls_ca_file, tls_certificate_file, tls_key_file and tls_verify");
-    copy.resize(options);
-  }
-  const bool login = copy.substr(begin + 3, copy.find('/', begin + 3) - begin - 3).find('@') != copy.npos;
-  if (copy.ends_with('/') && copy.size() > begin + 3) copy.pop_back();
+  const auto options = parts.rest.substr(runtime::without_query(parts.rest).size());
+  for (const char* file : {"cert", "key", "verify"})
+    if (options.find(file) != options.npos)
+      return core::invalid_argument("TLS options in the query are not supported: use the settings amqp.tls_ca_file, tls_certificate_file, tls_key_file and tls_verify");
+  std::string copy(url.substr(0, url.size() - options.size()));
+  const bool login = !runtime::split_url(copy).login.empty();
+  // One slash and nothing behind it is the virtual host "": what everybody means is the default one.
+  if (copy.ends_with('/') && copy.size() > parts.prefix.size()) copy.pop_back();
   amqp_connection_info info{};
   if (amqp_parse_url(copy.data(), &info) != AMQP_STATUS_OK) return wrong;
   Endpoint endpoint;

@@ -7,6 +7,7 @@
 #include "formats/avro/numbers.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/url/percent_coding.hpp"
+#include "runtime/url/url_login.hpp"
 
 namespace flexi::formats::avro {
 
@@ -22,17 +23,11 @@ std::string subject_path(std::string_view subject) { return "/subjects/" + runti
 }  // namespace
 
 std::optional<RegistryAddress> RegistryAddress::parse(std::string_view url, runtime::net::TlsFiles tls) {
-  if (!url.starts_with("http://") && !url.starts_with("https://")) return std::nullopt;
-  RegistryAddress address{.url = std::string(url.substr(0, url.find('/') + 2)), .tls = std::move(tls)};
-  url.remove_prefix(address.url.size());
-  if (const auto at = url.rfind('@'); at != url.npos) {
-    const std::string login(url.substr(0, at));
-    const auto colon = login.find(':');
-    address.authorization = drivers::http::basic_authorization(login.substr(0, colon), colon == login.npos ? "" : login.substr(colon + 1));
-    url.remove_prefix(at + 1);
-  }
-  if (url.empty() || url.starts_with('/') || url.find_first_of("?#, ") != url.npos) return std::nullopt;
-  address.url += url.substr(0, url.find_last_not_of('/') + 1);
+  const auto [prefix, has_login, user, password, rest] = runtime::split_at_login(url);
+  if (prefix != "http://" && prefix != "https://") return std::nullopt;
+  if (rest.empty() || rest.starts_with('/') || rest.find_first_of("?#, ") != rest.npos) return std::nullopt;
+  RegistryAddress address{.url = std::string(prefix).append(rest.substr(0, rest.find_last_not_of('/') + 1)), .tls = std::move(tls)};
+  if (has_login) address.authorization = drivers::http::basic_authorization(std::string(user), std::string(password));
   return address;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "mailers/smtp/smtp_mailer.hpp"
+#include "runtime/url/url_parts.hpp"
 
 namespace flexi::mailers::smtp {
 
@@ -21,13 +22,13 @@ bool is_host(const std::string& text) {
 
 /// "smtp.example.com:587" and "[::1]:587" as people write them: the port goes where it belongs. Several colons are an address of IPv6.
 std::optional<std::int64_t> take_port(std::string& host) {
-  const auto colon = host.rfind(':');
-  const bool bracketed = host.starts_with('[');
-  if (colon == std::string::npos || (bracketed ? host[colon - 1] != ']' : host.find(':') != colon)) return std::nullopt;
+  const auto digits = runtime::split_host_port(host).port;
+  if (!digits) return std::nullopt;
+  const auto name = host.substr(0, host.size() - digits->size() - 1);
+  if (name.starts_with('[') ? !name.ends_with(']') : name.find(':') != name.npos) return std::nullopt;
   std::int64_t port = 0;
-  const char* end = host.data() + host.size();
-  if (const auto read = std::from_chars(host.data() + colon + 1, end, port); read.ec != std::errc() || read.ptr != end) return std::nullopt;
-  host.resize(colon);
+  if (const auto read = std::from_chars(digits->begin(), digits->end(), port); read.ec != std::errc() || read.ptr != digits->end()) return std::nullopt;
+  host = name;
   return port;
 }
 

@@ -63,12 +63,19 @@ UrlLogin read_login(std::string_view url) {
 
 std::string advice(const UrlLogin& login) { return login.escapes.empty() ? "" : "in user and password write " + login.escapes; }
 
-std::string without_login(std::string_view url) {
+LoginSplit split_at_login(std::string_view url) {
   const auto begin = begin_of(url);
-  if (begin == url.npos) return std::string(url);
-  const auto last = url.rfind('@');
-  if (last == url.npos || last < begin) return std::string(url);
-  return std::string(url.substr(0, begin)) + "***" + std::string(url.substr(last));
+  if (begin == url.npos) return {.rest = url};
+  const auto prefix = url.substr(0, begin), rest = url.substr(begin);
+  const auto at = rest.rfind('@');
+  if (at == rest.npos) return {.prefix = prefix, .rest = rest};
+  const auto login = rest.substr(0, at), user = login.substr(0, login.find(':'));
+  return {.prefix = prefix, .has_login = true, .user = user, .password = login.substr(std::min(user.size() + 1, at)), .rest = rest.substr(at + 1)};
+}
+
+std::string without_login(std::string_view url) {
+  const auto parts = split_at_login(url);
+  return std::string(parts.prefix).append(parts.has_login ? "***@" : "").append(parts.rest);
 }
 
 }  // namespace flexi::runtime

@@ -23,6 +23,15 @@ UrlLogin read_login(std::string_view url);
 /// "in user and password write %40 for @", where `login` lacks escapes; else empty.
 std::string advice(const UrlLogin& login);
 
+/// Views into a URL whose password may have unescaped delimiters, so that its login ends at the last '@'.
+struct LoginSplit {
+  std::string_view prefix{};  ///< "amqp://"; empty: it is no URL
+  bool has_login = false;
+  std::string_view user{}, password{};
+  std::string_view rest{};  ///< from the host on
+};
+LoginSplit split_at_login(std::string_view url);
+
 /// The URL as messages may show it: *** stands for all that may be user and password.
 std::string without_login(std::string_view url);
 
