@@ -29,10 +29,10 @@ class Scheduler {
   };
 
   virtual ~Scheduler() = default;
-  /// @param name a literal of at most 15 characters, for debuggers and profilers
-  virtual std::unique_ptr<Task> create_task(const char* name, Step step) = 0;
+  virtual std::unique_ptr<Task> create_task(Step step) = 0;
   /// For a step that runs indefinitely, or must never wait behind others.
-  virtual std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) { return create_task(name, std::move(step)); }
+  /// @param name a literal of at most 15 characters, for debuggers and profilers
+  virtual std::unique_ptr<Task> create_dedicated_task(const char* /*name*/, Step step) { return create_task(std::move(step)); }
   /// Whether the system has just refused a thread.
   virtual bool lacks_threads() const { return false; }
   virtual core::Timestamp now() const = 0;

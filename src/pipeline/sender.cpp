@@ -9,8 +9,7 @@ using core::Result;
 using core::Timestamp;
 
 Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease)
-    : task_(flow.environment().scheduler.create_task("sender", [this] { return step(); })),
-      cursor_(flow, metrics, cursor, std::move(writer), std::move(lease)) {
+    : task_(flow.environment().scheduler.create_task([this] { return step(); })), cursor_(flow, metrics, cursor, std::move(writer), std::move(lease)) {
   flow.subscribe(cursor, task_);
 }
 

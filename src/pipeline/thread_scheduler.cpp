@@ -293,7 +293,7 @@ class ThreadScheduler final : public Scheduler {
  public:
   ~ThreadScheduler() override { pool_->shut_down(); }
 
-  std::unique_ptr<Task> create_task(const char*, Step step) override { return std::make_unique<PooledTask>(pool_, std::move(step)); }
+  std::unique_ptr<Task> create_task(Step step) override { return std::make_unique<PooledTask>(pool_, std::move(step)); }
   std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) override { return std::make_unique<DedicatedTask>(pool_, name, std::move(step)); }
   bool lacks_threads() const override { return pool_->was_refused_within(3 * kThreadRetryInterval); }
   /// In the journal's resolution, so that a time is the same before and after a restart.

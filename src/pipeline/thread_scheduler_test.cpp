@@ -22,7 +22,7 @@ TEST(ThreadScheduler, BlockedTasksLeaveThreadsForOthers) {
   const auto scheduler = make_thread_scheduler();
   Tasks tasks;
   for (int i = 0; i < kTasks; ++i) {
-    tasks.push_back(scheduler->create_task("test", [&, waits = i % 2 == 0]() mutable {
+    tasks.push_back(scheduler->create_task([&, waits = i % 2 == 0]() mutable {
       if (std::exchange(waits, false)) return scheduler->now() + std::chrono::milliseconds(1);
       all_running.arrive_and_wait();
       ++passed;
@@ -39,7 +39,7 @@ TEST(ThreadScheduler, NoWakeIsLostAndNoStepOverlapsItself) {
   constexpr int kWakes = 5'000;
   std::atomic<int> sent = 0, seen = 0, running = 0;
   const auto scheduler = make_thread_scheduler();
-  const auto task = scheduler->create_task("test", [&] {
+  const auto task = scheduler->create_task([&] {
     EXPECT_EQ(++running, 1);
     seen = sent.load();
     --running;

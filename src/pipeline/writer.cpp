@@ -46,7 +46,7 @@ void prepend(std::deque<T>& queue, std::deque<T>& older) {
 
 Writer::Writer(Flow& flow, FlowMetrics& metrics)
     : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow), maintains_(!environment_.shared),
-      task_(environment_.scheduler.create_task("flow writer", [this] { return step(); })) {
+      task_(environment_.scheduler.create_task([this] { return step(); })) {
   flow_.subscribe_writer(task_);
 }
 

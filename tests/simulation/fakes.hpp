@@ -21,7 +21,7 @@ class ManualScheduler final : public pipeline::Scheduler {
  public:
   explicit ManualScheduler(std::uint64_t seed) : generator_(seed) {}
 
-  std::unique_ptr<Task> create_task(const char*, Step step) override { return std::make_unique<ManualTask>(*this, std::move(step)); }
+  std::unique_ptr<Task> create_task(Step step) override { return std::make_unique<ManualTask>(*this, std::move(step)); }
   Timestamp now() const override { return now_; }
   std::uint64_t random() override { return generator_(); }
 
