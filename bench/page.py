@@ -37,7 +37,6 @@ class Results:
         if missing := [part for part in parts if not (self.folder / part).exists()]:
             sys.exit(f"{page} is unchanged, because these parts have no result: {' '.join(missing)}")
         tables, image = "".join((self.folder / part).read_text() for part in parts), page.with_suffix(".svg")
-        tables = tables.replace("\x1b[0m", "")  # Maven prints it while it fetches a peer
         image.write_text(chart.draw(chart.ratios_in(tables)))
         memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / (1 << 30)
         machine = f"Measured on {self.day}, with {os.cpu_count()} cores and {memory_gib:.0f} GiB that load generators and servers share."

@@ -8,7 +8,6 @@ import bson
 import pytest
 from bson.raw_bson import RawBSONDocument
 from change_support import run_copy
-from kafka_system import Kafka
 
 TYPES = """CREATE EXTENSION hstore; CREATE EXTENSION ltree; CREATE TYPE mood AS ENUM ('ok', 'sad'); CREATE TYPE pair AS (a int, b text);
 CREATE DOMAIN price AS numeric(6,2)"""
@@ -92,16 +91,6 @@ DOCUMENT = {
     "times": [datetime.datetime(2026, 1, 2, 3, 4, 5, 6000), datetime.datetime(1960, 1, 1), bson.Timestamp(2**31 + 1, 2)],
     "nested": {"bytes": bson.Binary(b"\0\xff", 0x8A), "pattern": bson.Regex("^a", "i"), "text": '"é', "none": None},
 }
-
-
-@pytest.fixture(scope="module")
-def kafka(tmp_path_factory):
-    if missing := Kafka.missing():
-        pytest.skip(missing)
-    system = Kafka(tmp_path_factory.mktemp("kafka"))
-    system.start()
-    yield system
-    system.end()
 
 
 def definition(table, types):

@@ -6,6 +6,7 @@ import os
 import subprocess
 
 import kafka_server
+import pytest
 from program import BINARY
 from rabbitmq import Ports
 from system import Message, System
@@ -140,3 +141,13 @@ class Kafka(System):
         offset = eventually(offsets, "the group has a coordinator")[0].offset
         consumer.close()
         return offset
+
+
+@pytest.fixture(scope="module")
+def kafka(tmp_path_factory):
+    if missing := Kafka.missing():
+        pytest.skip(missing)
+    system = Kafka(tmp_path_factory.mktemp("kafka"))
+    system.start()
+    yield system
+    system.end()

@@ -11,7 +11,8 @@ from bson import json_util
 from change_support import Database, Pair, drain, logical_server, mongo, other, shop  # noqa: F401, I001  first: it extends the import path
 from copying import run_copy
 from debezium import Debezium
-from debezium_cases import COMMON, DOCUMENT, HARD, LARGE, TYPES, apply, definition, insert, kafka, large_definition, raw  # noqa: F401
+from debezium_cases import COMMON, DOCUMENT, HARD, LARGE, TYPES, apply, definition, insert, large_definition, raw
+from kafka_system import kafka  # noqa: F401
 from waiting import eventually
 
 TABLES = f"{TYPES}; {definition('t', COMMON)}; {large_definition(LARGE)}; CREATE TABLE keyless (d date); ALTER TABLE keyless REPLICA IDENTITY FULL"

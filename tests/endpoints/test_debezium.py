@@ -7,7 +7,8 @@ import sqlite3
 
 from change_support import drain, logical_server, mongo, pair, shop  # noqa: F401, I001  first: it extends the import path
 from copying import run_copy
-from debezium_cases import COMMON, DOCUMENT, HARD, LARGE, TYPES, apply, definition, insert, kafka, large_definition, raw  # noqa: F401
+from debezium_cases import COMMON, DOCUMENT, HARD, LARGE, TYPES, apply, definition, insert, large_definition, raw
+from kafka_system import kafka  # noqa: F401
 
 TOMBSTONE = {"$message": {"text": ""}}
 

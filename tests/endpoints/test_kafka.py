@@ -12,22 +12,12 @@ import pytest
 import running  # noqa: F401, I001  knows where the next ones are
 import kafka_server
 from copying import append_lines, copying, execute_sql, run_copy
-from kafka_system import ID_HEADER, REAL, Kafka
+from kafka_system import ID_HEADER, REAL, kafka  # noqa: F401
 from program import BINARY, clean_environment
 from system import Message
 from waiting import eventually
 
 on_a_real_one = pytest.mark.skipif(not REAL, reason="the imitation has none: make test-services")
-
-
-@pytest.fixture(scope="module")
-def kafka(tmp_path_factory):
-    if missing := Kafka.missing():
-        pytest.skip(missing)
-    system = Kafka(tmp_path_factory.mktemp("kafka"))
-    system.start()
-    yield system
-    system.kill()
 
 
 def write_lines(folder, values):

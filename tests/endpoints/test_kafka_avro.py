@@ -12,22 +12,12 @@ from avro_cases import Cases, decode, encode, exact_lines, json_form, logical, r
 from certificates import Authority
 from copying import copying, kill_behind_a_delivery, run_copy
 from flow_support import lines
-from kafka_system import REAL, Kafka
+from kafka_system import REAL, kafka  # noqa: F401
 from schema_registry import Apicurio, Mock
 from test_connecting import check_config
 from waiting import eventually
 
 NUMBERED = record(n="long")
-
-
-@pytest.fixture(scope="module")
-def kafka(tmp_path_factory):
-    if missing := Kafka.missing():
-        pytest.skip(missing)
-    system = Kafka(tmp_path_factory.mktemp("kafka"))
-    system.start()
-    yield system
-    system.end()
 
 
 @pytest.fixture(scope="module")

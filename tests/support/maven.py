@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Java libraries for tests, fetched by Maven on first use."""
 
+import os
 import pathlib
 import subprocess
 
@@ -21,6 +22,7 @@ def classpath(name: str, *artifacts: str) -> str:
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "pom.xml").write_text(POM.format("".join(DEPENDENCY.format(*artifact.split(":")) for artifact in artifacts)))
         goal = ["dependency:build-classpath", f"-Dmdep.outputFile={cached}.new"]
-        subprocess.run(["mvn", "--batch-mode", "--quiet", *goal], cwd=folder, check=True, stdin=subprocess.DEVNULL)
+        options = os.environ.get("MAVEN_OPTS", "") + " -Djansi.noreset=true"  # or it prints escape codes, even in batch mode
+        subprocess.run(["mvn", "--batch-mode", "--quiet", *goal], cwd=folder, env=os.environ | {"MAVEN_OPTS": options}, check=True, stdin=subprocess.DEVNULL)
         pathlib.Path(f"{cached}.new").rename(cached)
     return cached.read_text().strip()
