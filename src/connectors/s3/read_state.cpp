@@ -13,9 +13,11 @@ namespace flexi::connectors::s3 {
 ReadState ReadState::decode(std::string_view bytes) {
   ReadState state;
   core::ByteReader reader(bytes);
-  if (reader.bytes(2) != "s1") return state;
+  const auto version = reader.bytes(2);
+  if (version != "s1" && version != "s2") return state;
   state.horizon_ = static_cast<std::int64_t>(reader.varint());
   state.forgotten_ = reader.varint();
+  if (version == "s2") state.sketch_ = SetSketch::read(reader);
   while (reader.remaining() > 0) {
     auto& mark = state.marks_.try_emplace(state.marks_.end(), reader.varint())->second;
     mark.modified = static_cast<std::int64_t>(reader.varint());
@@ -25,9 +27,10 @@ ReadState ReadState::decode(std::string_view bytes) {
 }
 
 std::string ReadState::encode() const {
-  std::string out = "s1";
+  std::string out = sketch_.empty() ? "s1" : "s2";
   core::append_varint(out, static_cast<std::uint64_t>(horizon_));
   core::append_varint(out, forgotten_);
+  sketch_.append_to(out);
   for (const auto& [fingerprint, mark] : marks_)
     for (const auto number : {fingerprint, static_cast<std::uint64_t>(mark.modified), mark.position ? *mark.position + 1 : 0}) core::append_varint(out, number);
   return out;
@@ -49,16 +52,25 @@ bool ReadState::observe(const ListedObject& object) {
   }
   if (horizon_ == 0 || object.modified >= horizon_) return true;
   ++listed_forgotten_;
+  listed_sketch_.add(fingerprint(object));
   return false;
 }
 
-std::uint64_t ReadState::end_listing() {
+SetSketch::Additions ReadState::end_listing() {
   for (auto entry = marks_.begin(); entry != marks_.end();) {
     const bool is_gone = !std::exchange(entry->second.is_listed, false) && entry->second.modified < horizon_;
     entry = is_gone ? marks_.erase(entry) : std::next(entry);
   }
-  const auto expected = std::exchange(forgotten_, std::exchange(listed_forgotten_, 0));
-  return forgotten_ - std::min(forgotten_, expected);
+  const bool lacks_sketch = sketch_.empty() && forgotten_ > 0;
+  auto late = lacks_sketch ? SetSketch::Additions{.unidentified = listed_forgotten_ - std::min(listed_forgotten_, forgotten_)}
+                           : listed_sketch_.additions_since(sketch_);
+  forgotten_ = std::exchange(listed_forgotten_, 0) - late.fingerprints.size();
+  sketch_ = std::exchange(listed_sketch_, {});
+  for (const auto fingerprint : late.fingerprints) {
+    sketch_.remove(fingerprint);
+    marks_[fingerprint] = {.position = 0};
+  }
+  return late;
 }
 
 std::uint64_t ReadState::position_of(const ListedObject& object) const {
@@ -78,7 +90,10 @@ void ReadState::forget_before(std::int64_t limit) {
   const auto oldest_kept = times.end() - kKeptMarks;
   std::ranges::nth_element(times, oldest_kept);
   horizon_ = std::max(horizon_, std::min(limit, *oldest_kept));
-  forgotten_ += std::erase_if(marks_, [this](auto& entry) { return entry.second.modified < horizon_ && !entry.second.position; });
+  const auto is_forgotten = [this](const auto& entry) { return entry.second.modified < horizon_ && !entry.second.position; };
+  for (const auto& entry : marks_)
+    if (is_forgotten(entry)) sketch_.add(entry.first);
+  forgotten_ += std::erase_if(marks_, is_forgotten);
 }
 
 }  // namespace flexi::connectors::s3

@@ -2,10 +2,11 @@
 #pragma once
 
 // The checkpoint of a source. It names the objects that have been read, because neither keys nor times arrive in order: a multipart upload
-// appears with the time at which it began. To bound its size, the oldest are replaced by a time, the horizon.
+// appears with the time at which it began. To bound its size, the oldest are replaced by a time, the horizon, and a sketch,
+// which identifies the objects that still appear before the horizon.
 //
 // Format, in the primitives of core/bytes.hpp: "s1", the horizon, the number of objects before it, and for each mark its fingerprint, its time,
-// and its position plus one, or 0 if it is complete.
+// and its position plus one, or 0 if it is complete. With "s2", the sketch precedes the marks.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "connectors/s3/set_sketch.hpp"
 #include "connectors/s3/xml.hpp"
 
 namespace flexi::connectors::s3 {
@@ -31,8 +33,8 @@ class ReadState {
 
   /// Call it for each object of a listing. @return whether it must be read
   bool observe(const ListedObject& object);
-  /// @return how many objects have appeared before the horizon, and will never be read. Deletions can hide some
-  std::uint64_t end_listing();
+  /// @return the objects that have appeared before the horizon. In the next listing, observe() accepts those that are identified
+  SetSketch::Additions end_listing();
 
   std::uint64_t position_of(const ListedObject& object) const;
   /// @param position none: it is complete
@@ -48,6 +50,7 @@ class ReadState {
   };
   std::int64_t horizon_ = 0;
   std::uint64_t forgotten_ = 0, listed_forgotten_ = 0;
+  SetSketch sketch_, listed_sketch_;  ///< of the objects that these count
   std::map<std::uint64_t, Mark> marks_;
 };
 

@@ -8,6 +8,7 @@
 #include "connectors/s3/address.hpp"
 #include "connectors/s3/read_state.hpp"
 #include "connectors/s3/xml.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::s3 {
 namespace {
@@ -41,22 +42,54 @@ TEST(S3Listing, IsRefusedUnlessComplete) {
 ListedObject object_at(std::int64_t time, const std::string& prefix = "") { return {.key = prefix + std::to_string(time), .modified = time}; }
 
 TEST(S3ReadState, ForgetsOnlyWhatIsOldAndComplete) {
-  constexpr std::int64_t kCount = ReadState::kKeptMarks + 500;
+  constexpr std::int64_t kCount = ReadState::kKeptMarks + 5'000;
   ReadState state;
   for (std::int64_t time = 1; time <= kCount; ++time) state.mark(object_at(time), std::nullopt);
   state.mark(object_at(7), 99);
   const auto full_size = state.encode().size();
-  state.forget_before(200);
+  state.forget_before(4'000);
   EXPECT_LT(state.encode().size(), full_size);
 
   state = ReadState::decode(state.encode());
   for (std::int64_t time = 1; time <= kCount; ++time) ASSERT_EQ(state.observe(object_at(time)), time == 7);
-  EXPECT_TRUE(state.observe(object_at(200, "late")));
-  EXPECT_FALSE(state.observe(object_at(199, "too late")));
-  EXPECT_EQ(state.end_listing(), 1);
+  EXPECT_TRUE(state.observe(object_at(4'000, "late")));
+  EXPECT_FALSE(state.observe(object_at(3'999, "very late")));
+  EXPECT_EQ(state.end_listing().fingerprints.size(), 1);
+  EXPECT_TRUE(state.observe(object_at(3'999, "very late")));
   EXPECT_EQ(state.position_of(object_at(7)), 99);
   state.forget_before(kCount);
-  EXPECT_TRUE(state.observe(object_at(501, "among the newest")));
+  EXPECT_TRUE(state.observe(object_at(5'001, "among the newest")));
+}
+
+TEST(S3ReadState, FindsLateObjectsAmongDeletions) {
+  constexpr std::int64_t kCount = ReadState::kKeptMarks + 8'000;
+  ReadState state;
+  for (std::int64_t time = 1; time <= kCount; ++time) state.mark(object_at(time), std::nullopt);
+  std::int64_t read = 0;
+  const auto list = [&](std::int64_t deleted, std::int64_t late) {
+    state.forget_before(kCount);
+    state = ReadState::decode(state.encode());
+    for (auto time = deleted + 1; time <= kCount; ++time) EXPECT_FALSE(state.observe(object_at(time)));
+    std::vector<ListedObject> unread;
+    for (std::int64_t time = 1; time <= late; ++time)
+      if (state.observe(object_at(time, "late"))) unread.push_back(object_at(time, "late"));
+    const auto lost = state.end_listing().unidentified;
+    for (const auto& object : unread) state.mark(object, std::nullopt);
+    read += std::ssize(unread);
+    return lost;
+  };
+  for (int round = 0; round < 4; ++round) EXPECT_EQ(list(500, 500), 0);
+  EXPECT_EQ(list(4'000, 500), 0) << "deletions alone are no loss";
+  EXPECT_EQ(read, 500);
+  EXPECT_GT(list(7'000, 3'500), 0);
+}
+
+TEST(S3ReadState, KeepsTheStoredFormatOfItsSketch) {
+  ReadState state;
+  for (std::size_t time = 1; time <= ReadState::kKeptMarks + 3; ++time) state.mark(object_at(static_cast<std::int64_t>(time)), std::nullopt);
+  state.forget_before(4);
+  EXPECT_EQ(state.encode().substr(0, 4), "s2\x04\x03");
+  EXPECT_EQ(runtime::murmur64(state.encode()), 7270428739695381223U);
 }
 
 TEST(S3ReadState, KeepsItsStoredFormat) {

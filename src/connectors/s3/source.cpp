@@ -34,7 +34,7 @@ struct SourceOptions {
   void describe(runtime::OptionVisitor& v) {
     reading.describe(v);
     v.field("interval", interval, "With follow: the time between listings", {.least = 10});
-    v.field("late", late, "How long after its modification time an object may appear, if 10,000 newer ones have been read by then");
+    v.field("late", late, "How long after their modification time any number of objects may appear");
   }
 };
 
@@ -163,8 +163,11 @@ class SourceRun {
     };
     FLEXI_TRY(lister_.list(visit));
     round.keep_oldest();
-    if (const auto missed = state_.end_listing(); missed > 0)
-      intake_.report_lost(0, std::to_string(missed) + " objects appeared later than the option late allows: raise it, and upload them again");
+    const auto late = state_.end_listing();
+    round.has_more |= !late.fingerprints.empty();
+    if (late.unidentified > 0)
+      intake_.report_lost(0, "at least " + std::to_string(late.unidentified) +
+                                 " objects appeared later than the option late allows: raise it, and upload them again");
     return round;
   }
 
