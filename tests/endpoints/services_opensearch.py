@@ -11,7 +11,7 @@ import threading
 import pytest
 import search_server
 from change_support import logical_server, shop  # noqa: F401
-from copying import copying, run_copy
+from copying import copying, kill_behind_a_delivery, run_copy
 from flow_support import action, append
 from mock_api import make_api  # noqa: F401
 from payloads import message_of, payload_of
@@ -169,6 +169,24 @@ def test_a_data_stream_has_each_message_once(search, tmp_path):
     for flags in ([], ["--restart"]):
         run_copy(tmp_path, "in.jsonl", search.url("stream"), *flags)
     assert len(search.documents("stream")) == 2
+
+
+@pytest.mark.parametrize("name", ["rolled-alias", "rolled-stream"])
+def test_a_kill_before_a_rollover_doubles_nothing(search, tmp_path, name):
+    if name == "rolled-alias":
+        search.call("PUT", "rolled-000001", {"aliases": {name: {"is_write_index": True}}})
+    elif search_server.PRODUCT == "opensearch":
+        search.call("PUT", f"_index_template/{name}", {"index_patterns": [name], "data_stream": {}})
+        search.call("PUT", f"_data_stream/{name}")
+    else:
+        pytest.skip("its data streams are a module that Maven does not have")
+
+    def after_a_rollover(*arguments):
+        search.call("POST", f"{name}/_rollover")
+        return copying(*arguments)
+
+    kill_behind_a_delivery(tmp_path, search.url(name), [b'{"@timestamp":"2026-01-01"}'] * 30, run=after_a_rollover)
+    assert len(search.documents(name)) == search.call("GET", f"{name}/_count")["count"] == 30
 
 
 def alias(verb, index):

@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 
+import pytest
 from running import System  # noqa: F401, I001  first: it extends the import path
 from certificates import Authority
 from copying import copying, execute_sql, json_lines, run_copy
@@ -94,3 +95,23 @@ def test_the_history_of_an_index_keeps_its_stored_format(make_api, tmp_path):
         assert copy.wait(60) == 1
     [(progress,)] = execute_sql(tmp_path, "SELECT progress FROM journal_cursors")
     assert b"\x16\x01\x01x\x02U1\x90\xb8\x97\xdd\xef\xa9\xdc\x92\xfa\x01\x01\x01\x03big" in progress
+
+
+@pytest.mark.parametrize("may_read", [True, False])
+def test_a_retry_looks_for_its_documents_before_a_rollover(make_api, tmp_path, may_read):
+    written = []
+
+    def answer(request):
+        if request.method == "GET":
+            created = {"x-1": 1, "x-2": 2, "x-3": 10**13}
+            return {"version": {"number": "2"}} | {name: {"settings": {"index": {"creation_date": str(time)}}} for name, time in created.items()}
+        if request.path.endswith("/_mget"):
+            documents = [{"_id": each, "found": request.path == "/x-2/_mget" and each in written} for each in json.loads(request.body)["ids"]]
+            return {"docs": documents} if may_read else (403, b"", {})
+        written.append(json_lines(request.body)[0]["create"]["_id"])
+        return (504, b"", {}) if len(written) == 1 else {"items": [{"create": STORED}]}
+
+    api = make_api(answer)
+    said = run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
+    assert (len(written), "may be stored twice" in said) == ((1, False) if may_read else (2, True))
+    assert [request.path for request in api.requests if request.body][:3] == ["/_bulk", "/x-2/_mget", "/x-3/_mget"]

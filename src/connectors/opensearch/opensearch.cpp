@@ -2,6 +2,7 @@
 // Each delivery is one bulk request, whose items succeed or fail independently. The checkpoint only serves warnings, because every operation can be repeated:
 //
 // - A document without a key is created under its message's id, so a conflict means that it is already stored.
+//   After a failure or a restart, the indexes from before a rollover are asked too.
 // - A request has only the last operation on each keyed document. Its success also finishes those that it supersedes, so none of them is retried later.
 // - Keyed operations carry an external version, which starts at the clock and increases with each request. The server therefore refuses a request that
 //   arrives late: after a time-out, a kill, or a change of owner in a cluster. If a current request is refused, the next one has a higher version.
@@ -14,6 +15,7 @@
 #include <set>
 
 #include "connectors/opensearch/index_history.hpp"
+#include "connectors/opensearch/rollover.hpp"
 #include "connectors/opensearch/server.hpp"
 #include "core/destination_traits.hpp"
 #include "core/timestamp.hpp"
@@ -49,8 +51,10 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   Result<void> deliver(const core::Delivery& delivery) override {
     ++version_;
     auto entries = plan(delivery.records);
-    auto result = entries.empty() ? core::ok() : entries.front().operation.kind == Kind::truncate ? truncate(entries.front()) : write(entries);
+    auto result = skip_rolled_documents(entries);
+    if (result && !entries.empty()) result = entries.front().operation.kind == Kind::truncate ? truncate(entries.front()) : write(entries);
     reader_.clear();
+    track_doubt(delivery.records, result);
     if (result) return result;
     auto error = named(result.error());
     if (!core::is_transient(error.kind)) error.kind = core::ErrorKind::unavailable;
@@ -119,6 +123,34 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       if (kind == Kind::truncate) break;
     }
     return entries;
+  }
+
+  void track_doubt(std::span<const core::Outgoing> records, const Result<void>& result) {
+    if (!result && result.error().kind != core::ErrorKind::overloaded) {
+      doubtful_records_ = std::max(doubtful_records_, records.size());
+      for (const auto& outgoing : records) doubtful_until_ = std::max(doubtful_until_, outgoing.accepted_at);
+    } else if (result && doubtful_records_ > 0) {
+      doubtful_records_ -= std::min<std::size_t>(doubtful_records_, std::ranges::count_if(records, &core::Outgoing::finished));
+    }
+  }
+
+  Result<void> skip_rolled_documents(std::vector<Entry>& entries) {
+    if (doubtful_records_ == 0) return core::ok();
+    std::map<std::string_view, std::vector<std::string_view>> ids_by_index;
+    auto since = doubtful_until_;
+    for (const auto& entry : entries) {
+      if (entry.operation.kind != Kind::create || entry.outgoing->accepted_at > doubtful_until_) continue;
+      ids_by_index[entry.operation.index].push_back(entry.operation.id);
+      since = std::min(since, entry.outgoing->accepted_at);
+    }
+    for (const auto& [index, ids] : ids_by_index) {
+      FLEXI_TRY(const auto found, find_rolled_documents(server_, index, ids, since));
+      if (!found.is_complete)
+        warn("rollover", "a batch is retried after a rollover of " + std::string(index) + ", and may be stored twice: allow the login to read its indexes");
+      for (const auto& entry : entries) entry.outgoing->stored |= entry.operation.kind == Kind::create && found.ids.contains(entry.operation.id);
+    }
+    skipped_records_ += std::erase_if(entries, [](const Entry& entry) { return entry.outgoing->stored; });
+    return core::ok();
   }
 
   /// The server's own partial update takes no external version, and would merge a JSON column with its former value.
@@ -246,6 +278,9 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   Warn warn_;
   std::map<std::string, std::chrono::steady_clock::time_point> warned_at_;
   std::int64_t version_ = 0;
+  /// An earlier attempt may have stored this many of the next records, if they were accepted by that time.
+  std::size_t doubtful_records_ = max_batch_records();
+  core::Timestamp doubtful_until_ = std::chrono::system_clock::now();
   std::size_t request_limit_ = kMaxRequestBytes, planned_bytes_ = 0;
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };
@@ -270,7 +305,7 @@ constexpr drivers::TemplateSupport kTemplates{.part = "index name", .forbidden_f
 const Guarantee kDestinationGuarantee{
     .delivery = "once, by the message's id or key",
     .conditions = {
-        "Ids are unique within one index, so a batch that is retried across a rollover is stored twice.",
+        "That covers a retry across a rollover if the login may read the indexes and their settings. Keys and replays are recognised only in the write index.",
         "A delayed request cannot undo a later one, but the server remembers a delete only for `index.gc_deletes` (60 s).",
         "A replayed dead letter overwrites later changes.",
     }};

@@ -103,6 +103,18 @@ std::string parse_uuid(const std::string& body, std::string_view index) {
   return string_of(parser.parse(body)[index]["settings"]["index"]["uuid"]);
 }
 
+std::multimap<std::int64_t, std::string> parse_creation_times(const std::string& body) {
+  std::multimap<std::int64_t, std::string> indexes;
+  simdjson::dom::parser parser;
+  simdjson::dom::object root;
+  if (parser.parse(body).get(root)) return indexes;
+  for (const auto [name, index] : root) {
+    const auto text = string_of(index["settings"]["index"]["creation_date"]);
+    if (std::int64_t time = 0; std::from_chars(text.data(), text.data() + text.size(), time).ec == std::errc()) indexes.emplace(time, name);
+  }
+  return indexes;
+}
+
 ItemResult parse_failure(const std::string& body) {
   simdjson::dom::parser parser;
   ItemResult result;

@@ -4,6 +4,7 @@
 // The server's JSON. A response that lacks what was asked for is an error, never a success.
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,8 @@ core::Result<std::vector<Hit>> parse_hits(const std::string& body);
 core::Result<std::vector<std::string>> parse_sources(const std::string& body, std::size_t documents);
 /// Of _settings. Empty: the index is an alias.
 std::string parse_uuid(const std::string& body, std::string_view index);
+/// Of _settings: the indexes by their creation, in Unix milliseconds.
+std::multimap<std::int64_t, std::string> parse_creation_times(const std::string& body);
 /// Of a failed request. The reason is empty if the body has none.
 ItemResult parse_failure(const std::string& body);
 
