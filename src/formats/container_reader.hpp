@@ -13,6 +13,7 @@ struct ContainerRecord {
   std::string_view value{};   ///< JSON, in the forms of tables::Type
   std::string_view schema{};  ///< tables::Schema::str(); empty: the value is not a row
   std::string_view defect{};  ///< core::Origin::defect
+  std::string_view warning{};  ///< about its schema, with the first record that has it
 };
 
 /// Reads a binary file that carries its own schema. The same file always gives the same records in the same order, so a record's number is its position.

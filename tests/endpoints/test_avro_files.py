@@ -166,3 +166,13 @@ def test_a_damaged_file_is_reported(tmp_path, case):
     (tmp_path / "in.avro").write_bytes(content())
     said = run_copy(tmp_path, "in.avro", "-", status=1).said
     assert "in.avro" in said and message in said, said
+
+
+@pytest.mark.parametrize("field", ["id", "other"])
+def test_a_record_is_never_written_as_another_branch_of_its_union(tmp_path, field):
+    schema = record(event=[record("Created", id="long"), record("Deleted", **{field: "long"})])
+    (tmp_path / "in.avro").write_bytes(raw_file(schema, (2, 2 * (encode("long", 1) + encode("long", 7)))))
+    said = run_copy(tmp_path, "in.avro", "out.avro").said
+    written, rows = read_file(tmp_path / "out.avro")
+    assert rows == [{"event": {field: 7}}] * 2
+    assert (said.count("Created and Deleted of a union"), "Created" in str(written)) == ((1, False) if field == "id" else (0, True))

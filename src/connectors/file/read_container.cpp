@@ -72,6 +72,7 @@ class ContainerInput {
   }
 
   bool add(const formats::ContainerRecord& record, std::uint64_t number) {
+    if (!record.warning.empty()) context_.intake.report_notice(std::string(context_.path).append(": warning: ").append(record.warning));
     core::Origin origin{.partition = context_.partition,
                         .sequence = is_stream() ? 0 : number,
                         .location = {.file = context_.names_file ? std::string_view(context_.path) : std::string_view(), .line = number + 1},

@@ -11,6 +11,7 @@
 #include "formats/avro/text_forms.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::formats::avro {
 
@@ -37,11 +38,28 @@ std::string duration_json(std::string_view bytes) {
   return json.end_object().take();
 }
 
+std::string union_warning(const Schema& schema) {
+  std::map<const Type*, std::uint64_t> field_digests;
+  for (const auto& type : schema.types())
+    for (const auto& field : type.fields)
+      field_digests[&type] += runtime::murmur64(field.json_name, static_cast<std::uint64_t>(field.type->without_null().kind));
+  for (const auto& type : schema.types()) {
+    std::map<std::uint64_t, const Type*> by_fields;
+    for (const auto* branch : type.branches) {
+      if (branch->kind != Kind::record) continue;
+      if (const auto [twin, is_new] = by_fields.emplace(field_digests[branch], branch); !is_new)
+        return "the records " + twin->second->name + " and " + branch->name +
+               " of a union have the same fields, and messages do not name their branch: add a field that distinguishes them";
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Decoder::Decoder(SchemaPtr writer, SchemaPtr reader)
     : writer_(std::move(writer)), reader_(reader && (reader->text() != writer_->text() || reader->has_references()) ? std::move(reader) : writer_),
-      table_schema_(table_schema_of(*reader_)) {}
+      table_schema_(table_schema_of(*reader_)), warning_(union_warning(*reader_)) {}
 
 core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::string& json) {
   input_ = input;
@@ -60,7 +78,9 @@ core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::stri
   const auto bytes = input.substr(0, input.size() - input_.size());
   input = input_;
   if (!defect_.empty()) return ContainerRecord{.value = bytes, .defect = defect_};
-  return ContainerRecord{.value = json, .schema = json.starts_with('{') ? std::string_view(table_schema_) : ""};
+  return ContainerRecord{.value = json,
+                         .schema = json.starts_with('{') ? std::string_view(table_schema_) : "",
+                         .warning = std::exchange(has_warned_, true) ? "" : std::string_view(warning_)};
 }
 
 void Decoder::set_defect(const std::string& problem) {

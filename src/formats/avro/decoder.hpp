@@ -44,7 +44,8 @@ class Decoder {
   void set_defect(const std::string& problem);
 
   SchemaPtr writer_, reader_;
-  std::string table_schema_;
+  std::string table_schema_, warning_;
+  bool has_warned_ = false;
   std::map<std::pair<const Type*, const Type*>, std::vector<std::optional<std::size_t>>> field_targets_;
 
   std::string_view input_, field_;

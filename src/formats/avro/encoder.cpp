@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/avro/encoder.hpp"
 
+#include <span>
+
 #include "formats/avro/binary.hpp"
 #include "runtime/text/json.hpp"
 
@@ -99,13 +101,29 @@ bool Encoder::put_union(const Type& type, const JsonValue& value, Place place) {
         if (encode_scalar(*branch, value, wants_natural ? Fit::natural : place.fit, *out_)) return true;
       } else if (const bool is_natural = branch->kind != Kind::record || branch->fields.size() == value.size;
                  is_natural == wants_natural || place.fit == Fit::schema) {
-        if (put(*branch, value, place)) return true;
+        if (put(*branch, value, place)) return check_unambiguous(type, static_cast<std::size_t>(index - 1), value, place);
         ++containers;
       }
       out_->resize(start);
     }
   }
   return containers != 1 && mismatch(type, value);  // the failure inside the only candidate says more
+}
+
+bool Encoder::check_unambiguous(const Type& type, std::size_t chosen, const JsonValue& value, Place place) {
+  const auto& first = *type.branches[chosen];
+  if (first.kind != Kind::record || place.fit == Fit::schema) return true;
+  const auto end = out_->size();
+  for (const auto* other : std::span(type.branches).subspan(chosen + 1)) {
+    const bool fits = other->kind == Kind::record && other->fields.size() == first.fields.size() && put(*other, value, place);
+    out_->resize(end);
+    if (!fits) continue;
+    wanted_ = nullptr;
+    found_ = "fits several records of its Avro union: add a field that distinguishes them";
+    path_.clear();
+    return false;
+  }
+  return true;
 }
 
 bool Encoder::put_items(const Type& type, const JsonValue& value, Place place) {

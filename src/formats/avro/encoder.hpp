@@ -31,6 +31,8 @@ class Encoder {
   void reset(const JsonValue& value, std::string& out);
   bool put(const Type& type, const JsonValue& value, Place place);
   bool put_union(const Type& type, const JsonValue& value, Place place);
+  /// Fails if the value also fits a record after the branch `chosen`, which has as many fields.
+  bool check_unambiguous(const Type& type, std::size_t chosen, const JsonValue& value, Place place);
   bool put_items(const Type& type, const JsonValue& value, Place place);
   bool put_record(const Type& type, const JsonValue& value, Place place);
   bool put_field(const Field& field, const JsonValue* value, Place place);

@@ -73,6 +73,7 @@ class Schema {
   bool has_references() const { return documents_.size() > 1; }
   /// It has our name and our form: each field is optional, and no type is used twice.
   bool is_derived() const { return is_derived_; }
+  const std::deque<Type>& types() const { return types_; }
 
  private:
   struct Document {

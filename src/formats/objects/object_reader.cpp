@@ -102,6 +102,7 @@ class ObjectReader {
       FLEXI_TRY(const auto record, reader->next());
       if (!record) return core::ok();
       if (number == 0) input_.folders.check(input_.name, record->schema, intake_);
+      if (!record->warning.empty()) intake_.report_notice(std::string(input_.name).append(": warning: ").append(record->warning));
       origin_.schema = record->schema;
       FLEXI_TRY(advance(number + 1, add({.value = record->value}, record->defect, number, number + 1)));
     }
