@@ -95,3 +95,19 @@ def test_restore_says_what_each_source_will_do(serve, tmp_path):  # noqa: F811
         server.kill()
     report = run_cli("restore", tmp_path / "saved.db", "--queued", "keep", "--data-dir", tmp_path / "new").stderr
     assert [url for number, (url, text) in enumerate(expected.items()) if f"source orders@s{number}: {text}" not in report] == [], report
+
+
+def test_a_backup_that_is_copied_into_place_begins_a_new_epoch(saved, tmp_path):
+    database, epoch = saved.data_dir / "flexiconnect.db", epoch_of(tmp_path / "saved.db")
+    saved.restart()
+    assert epoch_of(database) == epoch
+    restore(saved)
+    saved.terminate()
+    assert "copied into place" not in saved.log()
+    shutil.rmtree(saved.data_dir)
+    saved.data_dir.mkdir()
+    shutil.copy(tmp_path / "saved.db", database)
+    saved.start()
+    saved.restart()
+    assert epoch_of(database) != epoch
+    assert saved.log().count("copied into place") == 1

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/backup/journal_restore.hpp"
 
+#include <fstream>
+
 #include "apps/flows/endpoints.hpp"
 #include "pipeline/pipeline.hpp"
 #include "runtime/url/query.hpp"
@@ -32,7 +34,21 @@ std::string_view source_consequence(const core::EndpointIdentity& identity) {
   return connector->position == Position::checkpoint ? connectors::kResumesAtBackup : connectors::kResumesAtServer;
 }
 
+/// A database is in WAL mode from its first use on, and a backup is not.
+bool has_rollback_journal(const std::string& database) {
+  constexpr std::streamoff kWriteVersionOffset = 18;
+  return std::ifstream(database, std::ios::binary).seekg(kWriteVersionOffset).get() == 1;
+}
+
 }  // namespace
+
+Result<bool> adopt_copied_backup(const std::string& database) {
+  if (!has_rollback_journal(database)) return false;
+  FLEXI_TRY(const auto connection, Connection::open(database, Connection::Mode::read_write));
+  FLEXI_TRY(const bool has_journal, connection->use("SELECT 1 FROM sqlite_master WHERE name = 'journal_state'").step());
+  FLEXI_TRY(has_journal ? connection->execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))") : core::ok());
+  return has_journal;
+}
 
 Result<std::optional<core::Journal::Snapshot>> journal_of_backup(const std::string& file) {
   FLEXI_TRY(auto connection, Connection::open(file, Connection::Mode::read_only));

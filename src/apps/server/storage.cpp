@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/storage.hpp"
 
+#include "apps/backup/journal_restore.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 #include "stores/sqlite/key_store.hpp"
 #include "stores/sqlite/user_store.hpp"
@@ -41,6 +42,10 @@ Result<Storage> Storage::open(const Settings& settings, const RoleTraits& role, 
 Result<void> Storage::open_embedded(const Settings& settings, const RoleTraits& role, const DataDirectory& directory, Process& process) {
   const auto own = role.keeps & ~settings.elsewhere();
   process.readiness.set_ready("storage");
+  FLEXI_TRY(const bool is_backup, adopt_copied_backup(directory.database_file()));
+  if (is_backup)
+    process.log.warning("the database is a backup that was copied into place, so destinations may get messages again; `flexiconnect restore` lists which",
+                        {{"data_dir", settings.data_dir}});
   FLEXI_TRY(database, Database::open({.path = directory.database_file(), .on_health = tell(process.readiness, "storage")}, process.log, process.metrics));
   FLEXI_TRY(book, drivers::sqlite::LedgerBook::open(*database));
   if (own & stores::kUsers) {
