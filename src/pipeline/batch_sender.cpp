@@ -22,6 +22,7 @@ constexpr std::chrono::seconds kBusyPause{2};
 
 void BatchSender::reset() {
   resumed_ = false;
+  doubtful_until_ = cursor_.now();
   size_ = BatchSize(kMaxDeliveryBytes);
   failures_alone_ = 0;
   slot_.cancel();
@@ -98,7 +99,11 @@ void BatchSender::deliver_batch(std::size_t count) {
   if (outgoing_.records().empty()) return;
 
   const auto started = cursor_.now();
+  const auto& destination = *cursor_.destination()->ordered;
+  const auto skipped = destination.skipped_records();
   const auto delivered = outgoing_.deliver(cursor_.writer());
+  if (destination.skipped_records() > skipped) warn_of_known_ids();
+  if (!delivered) doubtful_until_ = cursor_.now();
   size_.report(bytes, cursor_.now() - started, delivered);
   save_checkpoint();
   std::size_t finished = 0;
@@ -122,6 +127,19 @@ void BatchSender::deliver_batch(std::size_t count) {
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});
   cursor_.report_health(nullptr);
+}
+
+void BatchSender::warn_of_known_ids() {
+  if (warned_of_known_ids_ || !cursor_.destination()->warns_of_known_ids) return;
+  const auto may_reuse_id = [this](const core::Outgoing& record) {
+    const auto entry = cursor_.window().at(record.offset).entry();
+    return record.by_id && record.accepted_at > doubtful_until_ && !entry.is_copy && entry.input_id.empty();
+  };
+  warned_of_known_ids_ = std::ranges::all_of(outgoing_.records(), may_reuse_id);
+  if (warned_of_known_ids_)
+    cursor_.environment().log.warning(
+        "a destination already had the id of a new message, and has kept what it had: if their payloads may differ, use unique ids or raise queue.keep_ids",
+        {{"destination", cursor_.destination()->identity.label}});
 }
 
 void BatchSender::handle_failure(core::Error error) {

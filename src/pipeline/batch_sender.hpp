@@ -24,6 +24,8 @@ class BatchSender {
   void resume_destination();
   void save_checkpoint();
   void deliver_batch(std::size_t count);
+  /// Called when the destination has skipped records of the batch, which is expected only of retries and replays.
+  void warn_of_known_ids();
   core::Timestamp release_when_idle();
   /// Narrows a failure down to one record, which is then set aside or named.
   void handle_failure(core::Error error);
@@ -33,6 +35,8 @@ class BatchSender {
   ServerSlots::Claim& slot_;
   OutgoingBatch outgoing_;
   bool resumed_ = false;
+  core::Timestamp doubtful_until_ = cursor_.now();  ///< an earlier attempt may have stored the records accepted by then
+  bool warned_of_known_ids_ = false;
   std::size_t batch_limit_ = kMaxDeliveryRecords;
   BatchSize size_{kMaxDeliveryBytes};
   core::Timestamp release_at_ = Scheduler::kWhenWoken;

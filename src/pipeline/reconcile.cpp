@@ -67,6 +67,7 @@ class Reconciler {
         result_.actions[i].sources.push_back(std::move(source));
       }
     retire_unclaimed();
+    if (std::ranges::any_of(specs, &FlowSpec::write_through)) note_abandoned_queues(specs);
     addresses_.stage(result_.changes);
     return std::move(result_);
   }
@@ -287,6 +288,18 @@ class Reconciler {
         result_.notes.push_back(row.identity.label + " is no longer a destination, so its backlog of " + std::to_string(backlog) +
                                 " is parked: run `flexiconnect backlog reassign " + label + " DESTINATION` or `flexiconnect backlog discard " + label + "`");
     }
+  }
+
+  /// Where RabbitMQ is the buffer, a destination's label names its queue.
+  void note_abandoned_queues(const std::vector<FlowSpec>& specs) {
+    std::set<std::string_view> labels;
+    for (const auto& spec : specs)
+      for (const auto& destination : spec.destinations) labels.insert(destination.identity.label);
+    for (const auto& row : stored_.cursors)
+      if (!row.parked && !is_steps(row.identity) && !labels.contains(row.identity.label))
+        result_.notes.push_back(
+            row.identity.label +
+            " was renamed or removed, so nothing consumes its queue in RabbitMQ: if that has messages, deliver or move them (docs/deployment/rabbitmq.md)");
   }
 
   core::Journal& journal_;

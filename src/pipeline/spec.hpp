@@ -70,6 +70,7 @@ struct DestinationSpec {
   Flow* into = nullptr;  ///< set by the pipeline: where these two append
   std::string owner{};  ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
   std::function<void(const core::Error&)> on_failure{};  ///< receives each new reason why `ordered` is down; null: the log does
+  bool warns_of_known_ids = true;  ///< when `ordered` skips a new record
 };
 
 /// What is stored of a record's origin, because an expression reads it.

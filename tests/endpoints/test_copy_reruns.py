@@ -170,3 +170,21 @@ def test_says_that_correcting_a_file_repeats_its_good_rows(tmp_path):
     (tmp_path / "out.jsonl").unlink()
     assert "unchanged records are read again too" in run_copy(tmp_path, "in.csv", "out.jsonl", "--discard-failed").said
     assert [row["id"] for row in json_lines((tmp_path / "out.jsonl").read_bytes())] == ["1", "2"]
+
+
+@pytest.mark.parametrize("flags", [["--step", "where true"], ["--when", "1"], ["--shape", "json_quote(payload)"]])
+def test_changed_steps_cause_one_warning(tmp_path, flags):
+    (tmp_path / "in").write_text(numbered(0, 3))
+    warned = ["--shape has changed" in run_copy(tmp_path, "in", "out", *each).said for each in ([], [], flags, flags, ["--restart"])]
+    assert warned == [False, False, True, False, False]
+
+
+@pytest.mark.parametrize("name", ["out.jsonl", "out.avro"])
+def test_says_that_a_removed_output_gets_only_new_messages(tmp_path, name):
+    def is_reported(count):
+        (tmp_path / "in.jsonl").write_text('{"n":1}\n' * count)
+        return "no longer has the messages" in run_copy(tmp_path, "in.jsonl", name, "by/{{ $.n }}.jsonl", "-").said
+
+    assert not is_reported(1) and not is_reported(2)
+    (tmp_path / name).unlink()
+    assert is_reported(3) and not is_reported(4)

@@ -249,3 +249,18 @@ def test_a_plain_copy_warns_if_the_former_file_is_gone_and_does_not_read_its_out
         move_away(log)
     assert "after line 3 is not read" in said
     assert gzip.decompress((log.folder / "app.log.gz").read_bytes()).decode().splitlines() == log.written
+
+
+@pytest.mark.parametrize("is_unfinished", [False, True])
+def test_an_unfinished_file_that_is_moved_away_causes_one_warning(tmp_path, is_unfinished):
+    log = Log(tmp_path)
+    log.write()
+    eventually(lambda: time.time() > log.path.stat().st_ctime + 0.1, "the file is old enough to count as read")
+    arguments = (tmp_path, "logs/*.log?follow=yes", "out", "--drain")
+    run_copy(*arguments)
+    if is_unfinished:
+        log.write()
+        run_copy(*arguments, "--limit", 1)
+    move_away(log)
+    log.write(log.folder / "other.log")
+    assert ["before it was read to its end" in run_copy(*arguments).said for _ in range(2)] == [is_unfinished, False]

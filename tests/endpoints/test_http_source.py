@@ -296,3 +296,11 @@ def test_tls(make_api, tmp_path):
             until(lambda: "the server's certificate is not trusted" in copy.said(), "it names the certificate")
         copy.log.unlink()
     assert len(api.requests) == 1
+
+
+def test_a_changed_item_with_a_known_id_is_a_dead_letter(make_api, tmp_path):
+    items = [{"n": 1, "state": "new"}]
+    url = f"{make_api(lambda _: items).url}/#id=n&every=1m"
+    assert read(tmp_path, url) == items
+    items[0]["state"] = "paid"
+    assert "the same id and another payload" in run_copy(tmp_path, url, "-", "--drain", status=1).said

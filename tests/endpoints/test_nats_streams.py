@@ -218,3 +218,12 @@ def test_begin_latest_reads_a_recreated_stream_from_its_start(nats, tmp_path):  
     create_stream(nats)
     nats.put("orders", messages[3:])
     read_until(tmp_path, nats.source("orders") + "?begin=latest", messages)
+
+
+def test_overtaking_at_the_limit_of_an_account_causes_a_warning(tmp_path):
+    (tmp_path / "server.conf").write_text("accounts { A { jetstream { max_file: 5000 }, users: [{user: a, password: b}] } }\nno_auth_user: a\n")
+    with serving(tmp_path / "nats", "-c", tmp_path / "server.conf") as server:
+        create_stream(server)
+        with copying(tmp_path, file_of(tmp_path, [Message(b"1" * 6000), Message(b"2")]), server.destination("orders")) as copy:
+            eventually(lambda: "resource limits exceeded" in copy.said(), "the refusal is reported")
+        assert copy.said().count("have overtaken") == len(server.read("orders"))

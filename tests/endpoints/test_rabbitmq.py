@@ -323,3 +323,18 @@ def test_stops_while_the_broker_is_frozen(vhost, channel, tmp_path):
             gate.freeze()
             copy.process.terminate()
             copy.wait(12)
+
+
+@pytest.mark.parametrize(("value", "warnings"), [("ü\ufffd", 0), (b"\xff", 1)])
+def test_binary_data_within_a_header_causes_one_warning(vhost, channel, tmp_path, value, warnings):
+    channel.queue_declare("orders", durable=True)
+    for body in numbers(0, 2):
+        channel.basic_publish("", "orders", body, pika.BasicProperties(headers={"plain": b"\xff", "nested": {"list": [value]}}))
+    assert run_copy(tmp_path, f"{vhost.url}?queue=orders", "out", "--limit", 2).said.count("U+FFFD") == warnings
+
+
+def test_overtaking_a_refused_message_causes_a_warning(vhost, channel, tmp_path):
+    channel.queue_declare("orders", durable=True, arguments={"x-max-length-bytes": 100, "x-overflow": "reject-publish"})
+    with copying(tmp_path, write(tmp_path, b"1", *[b"2" * 200, b"3"] * 5), f"{vhost.url}?queue=orders") as copy:
+        eventually(lambda: "its queue may be full" in copy.said(), "the refusal is reported")
+    assert copy.said().count("have overtaken") == (b"3" in drain(channel, "orders"))

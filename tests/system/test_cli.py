@@ -230,6 +230,7 @@ def test_tail_comes_back_with_its_server_and_shows_what_it_missed(make_instance,
         instance.start()
         eventually(lambda: "missed 19" in tail.data(), "it catches up")
         assert "reconnected" in "".join(tail.said)
+        eventually(lambda: "with a time before" in "".join(tail.said), "it says how far back it has looked")
         with instance.client() as client:
             envelope(post_log(client, unique, "after", via=DIRECT, ack="stored"), 202)
         eventually(lambda: "after" in tail.data(), "it follows again")

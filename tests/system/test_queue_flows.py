@@ -208,3 +208,12 @@ def test_order_survives_an_outage_beyond_the_consumer_timeout(impatient_rabbitmq
     begin_outage(server, 500)
     until(lambda: logged(server, "RabbitMQ closed its channel"), "the consumer has timed out")
     expect_lines(end_outage(server), numbered(0, 500))
+
+
+def test_a_renamed_destination_causes_one_warning(start):
+    server = start(COPY)
+    renamed = action(sources=SOURCE, to=[{"name": "new", "url": "file:out/orders.jsonl"}])
+    for text in (COPY, renamed, renamed):
+        server.restart(text)
+    server.terminate()
+    assert [file.read_text().count("nothing consumes its queue") for file in server.log_files] == [0, 0, 1, 0]

@@ -101,12 +101,14 @@ class Tail {
     return envelope_of(request.url, std::move(answer));
   }
   bool opened() {
+    const auto since = since_when();
     auto listed = begun_ ? catch_up() : begin();
     if (!listed || listed.value().failed()) {
       listing_failed_ = std::move(listed);
       return false;
     }
     if (begun_) std::cerr << "flexiconnect: reconnected\n";
+    if (!since.empty()) std::cerr << "flexiconnect: entries that arrived meanwhile with a time before " << since << " are not shown: use --since\n";
     return begun_ = streaming_ = true;
   }
   bool take(std::string_view line) {

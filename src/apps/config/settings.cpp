@@ -384,6 +384,16 @@ void read_file(const std::string& file, bool asked_for, runtime::ConfigSources& 
   else loaded.settings.warnings.push_back({file, why + ". It is ignored"});
 }
 
+/// Whether a new data folder would be created in the working directory, although the configuration file is elsewhere.
+bool may_miss_positions(const Settings& settings, const std::string& file) {
+  namespace fs = std::filesystem;
+  const bool has_sources = std::ranges::any_of(settings.actions, [](auto& entry) { return !entry.second.from.empty(); });
+  if (!has_sources || !traits_of(settings.role).broker || settings.has_shared_journal()) return false;
+  std::error_code ignored;
+  const fs::path folder = runtime::expand_home(settings.data_dir);
+  return folder.is_relative() && !fs::exists(folder, ignored) && !fs::equivalent(fs::absolute(runtime::expand_home(file), ignored).parent_path(), ".", ignored);
+}
+
 }  // namespace
 
 LoadedSettings load_settings(Role role, const std::string& config_file, std::vector<std::pair<std::string, std::string>> flags) {
@@ -426,6 +436,10 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   const bool is_local = smtp.host.empty() || is_loopback_host(smtp.host);
   if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
     warnings.push_back({"smtp.encryption", "is none, so the password is sent unencrypted: set MAIL_ENCRYPTION to tls (port 587) or ssl (465)"});
+  if (!runtime::split_url(loaded.settings.amqp.url).query.empty())
+    warnings.push_back({"amqp.url", "has a query, which is ignored: use settings such as amqp.heartbeat"});
+  if (may_miss_positions(loaded.settings, file))
+    warnings.push_back({"data_dir", "is relative to the working directory, where it does not exist yet, so sources start without positions: set an absolute path"});
   append(warnings, endpoint_warnings(loaded.settings.actions));
   append(warnings, expression_warnings(loaded.settings.actions));
   if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));

@@ -33,6 +33,7 @@ constexpr std::pair<const char*, std::string CopyRecord::*> kRecordFields[] = {
     {"destinations_digest", &CopyRecord::destinations_digest},
     {"restart", &CopyRecord::restart},
     {"instance", &CopyRecord::instance},
+    {"steps_digest", &CopyRecord::steps_digest},
     {"folder", &CopyRecord::folder},
     {"output_file", &CopyRecord::output_file}};
 
@@ -87,6 +88,8 @@ CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
     record.destinations += (record.destinations.empty() ? "" : " ") + shown_address(entry.url);
     record.destinations_digest = pipeline::digest_id({record.destinations_digest, path ? files::real_path(*path) : canonical_address(entry.url)});
   }
+  record.steps_digest = pipeline::digest_id({addresses.action.when, addresses.action.shape});
+  for (const auto& step : addresses.action.steps) record.steps_digest = pipeline::digest_id({record.steps_digest, step});
   return record;
 }
 

@@ -22,6 +22,7 @@
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
+#include "connectors/file/open_file.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "runtime/text/murmur.hpp"
 #include "stores/journal/sqlite_journal.hpp"
@@ -63,6 +64,7 @@ class CopyRun {
     limits_ = flow_limits(settings.queue);
     earlier_ = totals(flows_.pipeline().status());
     FLEXI_TRY(check_earlier_steps());
+    announce_changes(record);
     FLEXI_TRY(auto specs, flows_.specs_of(settings.actions));
     auto& source = specs.front().sources.front();
     adapt_source(source, record);
@@ -145,6 +147,7 @@ class CopyRun {
       // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
       if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
       destination.on_failure = observer_.failure;
+      destination.warns_of_known_ids = false;  // the summary counts them
       if (destination.ordered) destinations_.push_back(destination.ordered);
     }
     if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
@@ -237,6 +240,18 @@ class CopyRun {
         return core::invalid_argument(
             "messages of an earlier run wait for its steps: repeat the --step flags, or deliver them unchanged with --step 'where true'");
     return core::ok();
+  }
+
+  /// Neither other steps nor a removed output make a copy start again.
+  void announce_changes(const CopyRecord& record) const {
+    const bool has_other_steps = !record.earlier_steps_digest.empty() && record.earlier_steps_digest != record.steps_digest;
+    if (has_other_steps && !request_.retry_failed && (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
+      observer_.notice(std::string("warning: --step, --when or --shape has changed, which does not affect what earlier runs wrote or filtered") +
+                       (addresses_.can_restart ? " (to apply it to all messages, remove the output and add --restart)" : ""));
+    if (earlier_.delivered == 0 || earlier_.pending > 0 || !addresses_.can_restart || SingleFiles::has_staged_records(record.folder)) return;
+    for (const auto& output : addresses_.journalled_outputs())
+      if (const auto status = connectors::file::status_of(output); !status || (status->is_regular && status->size == 0))
+        observer_.notice(output + " no longer has the messages of earlier runs, and gets only new ones (--restart copies all)");
   }
 
   /// Whether a destination's dead letters alone fill its quota, so that the steps cannot continue.

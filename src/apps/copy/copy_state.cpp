@@ -56,6 +56,7 @@ Result<std::string> choose_folder(const std::string& data_dir, const CopyAddress
   if (beside) {
     record.checkpoint = beside->checkpoint;
     record.restart = beside->restart;
+    record.earlier_steps_digest = beside->steps_digest;
   }
   if (beside && is_usable(beside->folder, record)) return beside->folder;
   if (auto own = find_copy_folder(data_dir, addresses.identifying_action(), record)) return *own;
@@ -83,6 +84,7 @@ Result<void> CopyState::prepare(bool restart) {
   std::error_code error;
   if (const auto earlier = CopyRecord::load(folder_)) {
     record_.restart = earlier->restart;
+    record_.earlier_steps_digest = earlier->steps_digest;
     if (!earlier->instance.empty()) record_.instance = earlier->instance;
   }
   if (restart) {

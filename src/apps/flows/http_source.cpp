@@ -125,7 +125,8 @@ const connectors::Guarantee kHttpSourceGuarantee{
     .delivery = "an API: once, if its pages are stable; a hook: once per delivery id",
     .conditions = {
         "A restart resumes at its page. A poll skips the messages of the previous poll, by content; beyond 20,000 they may repeat, with a warning.",
-        "Items that move between pages during a poll may repeat, or be missed until the next. `id=FIELD` drops repeats, but also changes.",
+        "Items that move between pages during a poll may repeat, or be missed until the next. `id=FIELD` drops repeats, and makes a changed item a dead "
+        "letter.",
         "A hook answers 200 once the message is on disk. Each repeated `GET` is a new message, unless it has an `Idempotency-Key`.",
     }};
 

@@ -3,10 +3,12 @@
 // Checkpoint: the time, in Unix microseconds, that the last entry without one of its own was given.
 #include "apps/flows/log_destination.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <condition_variable>
 
 #include "core/timestamp.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "formats/logs/log_line.hpp"
 #include "formats/logs/log_text.hpp"
 #include "runtime/text/json.hpp"
@@ -55,7 +57,7 @@ LogResults call_each(OwnServices& services, std::span<LogCall> calls) {
   return answers->results;
 }
 
-class LogDestination final : public core::Destination {
+class LogDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   LogDestination(LogOptions options, OwnServices* services) : options_(std::move(options)), services_(services) {}
 
@@ -77,6 +79,7 @@ class LogDestination final : public core::Destination {
     calls.reserve(records.size());
     times_.clear();
     for (const auto& outgoing : records) calls.push_back(call_for(outgoing, delivery.action, context));
+    check_retention(calls);
     return settle(records, is_batch ? services_->store_logs(calls) : call_each(*services_, calls));
   }
 
@@ -103,6 +106,13 @@ class LogDestination final : public core::Destination {
                           .ack = core::Ack::stored,
                           .accepted_at = line.time.value_or(times_.back())};
     return {std::move(request), std::move(context)};
+  }
+
+  void check_retention(std::span<const LogCall> calls) {
+    if (services_->log_retention().count() == 0) return;
+    const auto limit = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now()) - services_->log_retention();
+    if (std::ranges::any_of(calls, [limit](const LogCall& call) { return std::chrono::floor<std::chrono::milliseconds>(call.request.accepted_at) < limit; }))
+      warn_once("log: gets entries that are older than the retention, which will remove them: raise logs.retention_age or mongo.retention");
   }
 
   static void keep_as_field(core::LogEntry& entry) {

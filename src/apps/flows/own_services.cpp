@@ -5,8 +5,8 @@
 
 namespace flexi::apps {
 
-OwnServices::OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log)
-    : targets_(std::move(executor), log), target_(targets_.for_handler([this] { return this; })) {}
+OwnServices::OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log, std::chrono::milliseconds log_retention)
+    : log_retention_(log_retention), targets_(std::move(executor), log), target_(targets_.for_handler([this] { return this; })) {}
 
 void OwnServices::open(core::Handler* logger, core::Handler* mail, services::logger::LoggerService* local) {
   std::lock_guard lock(batch_mutex_);

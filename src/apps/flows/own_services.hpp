@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
 #include <shared_mutex>
 
@@ -14,7 +15,10 @@ namespace flexi::apps {
 /// Lifetime/threads: any thread; outlives those destinations; stop() on the executor's thread
 class OwnServices final : public core::Handler {
  public:
-  OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log);
+  OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log, std::chrono::milliseconds log_retention);
+
+  /// The age at which log entries are removed. 0: never.
+  std::chrono::milliseconds log_retention() const { return log_retention_; }
 
   /// Each may be null. @param local the logger, if it runs in this process
   void open(core::Handler* logger, core::Handler* mail, services::logger::LoggerService* local);
@@ -28,6 +32,7 @@ class OwnServices final : public core::Handler {
   core::awaitable<void> stop();
 
  private:
+  const std::chrono::milliseconds log_retention_;
   std::atomic<core::Handler*> logger_ = nullptr, mail_ = nullptr;
   std::atomic<services::logger::LoggerService*> batch_logger_ = nullptr;
   std::shared_mutex batch_mutex_;  ///< keeps the logger from being closed during a batch

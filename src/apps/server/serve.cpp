@@ -285,7 +285,7 @@ class Running {
   Replicas replicas_;
   std::optional<services::broker::LogTails> tails_;  ///< where the logger is elsewhere
   Services services_;
-  OwnServices own_services_{process_.shards.executor(0), process_.log};
+  OwnServices own_services_{process_.shards.executor(0), process_.log, settings_.elsewhere() & stores::kLogs ? settings_.mongo.retention : settings_.logs.retention_age};
   Actions actions_;
   SystemView system_;
   Alerting alerts_;

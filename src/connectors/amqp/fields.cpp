@@ -130,6 +130,15 @@ core::Header header_of(const amqp_table_entry_t& entry, std::string& buffer) {
   return {name, buffer = json.take(), HeaderType::json};
 }
 
+bool has_only_utf8(const amqp_field_value_t& field) {
+  if (field.kind == AMQP_FIELD_KIND_TABLE)
+    return std::ranges::all_of(std::span(field.value.table.entries, field.value.table.num_entries), [](const auto& entry) {
+      return runtime::is_utf8(view_of(entry.key)) && has_only_utf8(entry.value);
+    });
+  if (field.kind == AMQP_FIELD_KIND_ARRAY) return std::ranges::all_of(std::span(field.value.array.entries, field.value.array.num_entries), has_only_utf8);
+  return !is_string(field) || runtime::is_utf8(view_of(field.value.bytes));
+}
+
 amqp_field_value_t field_of(const core::Header& header, Pool& pool) {
   if (!header.value) return {AMQP_FIELD_KIND_VOID, {}};
   const auto text = *header.value;

@@ -25,6 +25,9 @@ std::optional<T> parse_number(std::string_view text) {
 /// Tables and arrays become JSON, and decimals become reals. The result views `entry` and `buffer`.
 core::Header header_of(const amqp_table_entry_t& entry, std::string& buffer);
 
+/// Whether all its strings and names are UTF-8, which JSON requires.
+bool has_only_utf8(const amqp_field_value_t& field);
+
 /// A value that does not fit its type is sent as a string. The result views `header` and `pool`.
 amqp_field_value_t field_of(const core::Header& header, drivers::amqp::Pool& pool);
 

@@ -89,7 +89,9 @@ core::Record RecordDecoder::record_of(const Message& message, std::string_view k
       auto header = header_of(entry, text_);
       if (header.type == core::HeaderType::bytes && std::ranges::count(kCommonProperties, header.name, &TextProperty::header) > 0)
         header.type = core::HeaderType::opaque;
-      if (!is_delivery_counter(header.name) && !is_broker_instruction(header)) core::append_header(headers_, header);
+      if (is_delivery_counter(header.name) || is_broker_instruction(header)) continue;
+      core::append_header(headers_, header);
+      if (header.type == core::HeaderType::json && altered_header_.empty() && !has_only_utf8(entry.value)) altered_header_ = header.name;
     }
   }
   auto record = record_with(message, key, headers_);

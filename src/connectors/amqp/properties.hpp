@@ -24,11 +24,13 @@ class RecordDecoder {
   core::Record record_of(const drivers::amqp::Message& message, std::string_view key);
   /// Origin::stable_form. Stored ids are digests of it, so it must never change.
   core::Record stable_form_of(const drivers::amqp::Message& message, std::string_view key);
+  /// The first header in which record_of() has replaced invalid UTF-8. Empty: there was none.
+  const std::string& altered_header() const { return altered_header_; }
 
  private:
   const bool all_properties_;
   drivers::amqp::Pool pool_;
-  std::string headers_, stable_headers_, text_;
+  std::string headers_, stable_headers_, text_, altered_header_;
 };
 
 class PropertyEncoder {

@@ -86,6 +86,7 @@ class FilesReader {
       busy |= file.displaced_at.has_value() && intake_.sleep(kClockTick);
       if (!file.status || file.mark.identity.empty()) continue;
       if (is_read(file)) continue;
+      file.mark.stamp = 0;
       const auto result = read(file);
       if (result) busy |= result.value();
       else refuse(file, result.error());
@@ -192,6 +193,7 @@ class FilesReader {
     file.close_reader();
     const bool is_marker = file.status->size == 0 && files_.names_several() && !formats::container_format("auto", name_of(file));  // such as _SUCCESS
     const bool may_wait = options_.follow && !intake_.is_draining();
+    if (is_marker) file.mark.stamp = file.status->stamp();
     if (is_marker || (may_wait && has_writer(file.file) == true)) return false;
     const auto idle = idle_time(*file.status);
     intake_.report_progress(static_cast<std::uint64_t>(done_), static_cast<std::uint64_t>(total_));

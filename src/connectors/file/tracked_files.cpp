@@ -183,11 +183,19 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
     restart(file);
     return false;
   } else {
+    if (follow_ && (several_ || mark.rotated)) warn_if_unfinished(file);
     file.searched = true;
     file.status.reset();
     file.file = OpenFile();
   }
   return true;
+}
+
+void TrackedFiles::warn_if_unfinished(TrackedFile& file) {
+  if (file.mark.stamp != 0) return;
+  file.mark.stamp = 1;  // the mark is kept, and must not warn at each start
+  intake_.report_notice(file.mark.name + ": warning: it was moved or deleted before it was read to its end, so anything after line " +
+                        std::to_string(file.current_mark().position.lines) + " is not read (keep rotated files in their folder)");
 }
 
 bool TrackedFiles::may_search(const TrackedFile& file) {

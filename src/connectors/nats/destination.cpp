@@ -16,6 +16,7 @@
 #include "connectors/nats/nats.hpp"
 #include "connectors/nats/publisher.hpp"
 #include "core/destination_traits.hpp"
+#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "drivers/tcp/decimal.hpp"
 
@@ -28,7 +29,7 @@ namespace {
 
 constexpr std::chrono::seconds kMaxClockSkew{30}, kStreamInfoLifetime{5};
 
-class NatsDestination final : public core::Destination, public core::IdleResources, public drivers::SubscriberCheck {
+class NatsDestination final : public core::Destination, public core::IdleResources, public drivers::SubscriberCheck, public drivers::DestinationWarnings {
  public:
   explicit NatsDestination(Server server) : server_(std::move(server)) {}
 
@@ -43,6 +44,8 @@ class NatsDestination final : public core::Destination, public core::IdleResourc
     auto result = publish(delivery.records, Clock::now() + kTimeout);
     start_ = result ? Publisher::Start::fast : Publisher::Start::after_error;
     if (result) return result;
+    if (publisher_ && publisher_->has_reordered())
+      warn_once(server_.name + ": later messages have overtaken one that the stream refused: check its storage limits and its leader");
     release();
     if (result.error().sent == core::Sent::maybe) {
       doubtful_before_ = system_clock::now();

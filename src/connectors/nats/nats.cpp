@@ -46,7 +46,7 @@ const Guarantee kDestinationGuarantee{
         "data folder, or another member of its `group` takes over.",
         "With RabbitMQ as the buffer, only the window applies to the up to 1,000 messages that a source queues again after a crash.",
         "Messages wait while the stream is missing, full or not the one named. Up to 4,096 are in flight, so later ones can overtake one that is "
-        "refused briefly: during a leader election, at an account's storage limit, or when another publisher fills the stream.",
+        "refused briefly: during a leader election, at an account's storage limit, or when another publisher fills the stream. That causes a warning.",
         "With core NATS, a message is delivered once the server has read it, even without subscribers. A crash or a broken connection repeats at "
         "most 2,048, with the same `Nats-Msg-Id`.",
     }};

@@ -166,6 +166,8 @@ void Publisher::on_reply(const Frame& frame) {
   if (group.acknowledged == group.sent) return;
 
   auto ack = parse_publish_ack(frame, client_.server().name);
+  has_reordered_ |= has_gap_ && ack && !ack.value().duplicate;
+  has_gap_ |= !ack && ack.error().kind != core::ErrorKind::invalid_argument;
   if (!ack && group.sent == 1 && ack.error().kind == core::ErrorKind::invalid_argument) {
     group.records.back().reject(ack.error());
   } else if (!ack) {

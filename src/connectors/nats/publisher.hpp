@@ -37,6 +37,8 @@ class Publisher {
   void require_subscriber() { requires_subscriber_ = true; }
   /// The sequence of the last record that the last call has newly stored, not counting by_id records. 0: there is none.
   std::uint64_t last_new_sequence() const { return last_new_sequence_; }
+  /// Whether the stream has stored a record after refusing one that will be sent again.
+  bool has_reordered() const { return has_reordered_; }
 
  private:
   struct Group {
@@ -70,6 +72,7 @@ class Publisher {
   std::uint64_t max_message_bytes_ = 0, free_messages_ = 0, free_bytes_ = 0, last_new_sequence_ = 0;
   bool sent_any_ = false, requires_subscriber_ = false;
   std::optional<core::Error> refusal_;
+  bool has_gap_ = false, has_reordered_ = false;
 };
 
 }  // namespace flexi::connectors::nats

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <atomic>
+
 #include "drivers/wire/json_codec.hpp"
 #include "transports/client_shards.hpp"
 #include "transports/driver_names.hpp"
@@ -197,6 +199,11 @@ core::Result<std::unique_ptr<core::Client>> connect_foreign(HttpClientOptions op
 
 core::Result<std::unique_ptr<core::Client>> connect_webhook(HttpClientOptions options, Process process, std::string url, const WebhookOptions& webhook, runtime::net::Trust trust) {
   PeerHeader peer{.webhook = true, .method = webhook.method, .headers = webhook.headers, .access_token = webhook.access_token};
+  peer.on_dropped_header = [&log = process.log, warned = std::make_shared<std::atomic<bool>>()](std::string_view action, std::string_view name) {
+    if (!warned->exchange(true))
+      log.warning("a webhook does not get a header that is reserved, or has characters that HTTP forbids: rename or encode it with a step",
+                  {{"action", action}, {"header", name}});
+  };
   if (!webhook.secret_file.empty()) {
     FLEXI_TRY(peer.secrets, Secrets::open(webhook.secret_file, Secrets::Form::standard));
   }

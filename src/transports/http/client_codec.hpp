@@ -22,6 +22,7 @@ struct PeerHeader {
   std::string method = "POST";
   std::vector<std::pair<std::string, std::string>> headers{};  ///< of a webhook; they replace the message's own of the same name
   std::function<std::string()> access_token{};                 ///< null: there is no OAuth
+  std::function<void(std::string_view action, std::string_view name)> on_dropped_header = [](auto, auto) {};  ///< any thread
   bool foreign() const { return !target.empty(); }
 };
 

@@ -41,6 +41,12 @@ bool is_of_the_message(std::string_view name) {
          std::none_of(std::begin(kOurs), std::end(kOurs), [name](auto ours) { return iequals(ours, name); });
 }
 
+/// Messages from brokers commonly have these, and the request has its own.
+bool describes_earlier_hop(std::string_view name) {
+  constexpr std::string_view kPrefixes[] = {"X-Flexi-", "traceparent", "Content-Type", "Content-Length"};
+  return std::ranges::any_of(kPrefixes, [name](auto prefix) { return iequals(name.substr(0, prefix.size()), prefix); });
+}
+
 /// A caller may have named the message: a dot in an id would let what is signed be read as another id, time and body.
 /// Source: Standard Webhooks, "Signature scheme"
 std::string without_dots(std::string_view id) {
@@ -62,9 +68,11 @@ core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, cons
   const auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only custom actions have destinations");
   FLEXI_TRY(const auto content, content_of(*payload));
+  const auto action = std::string_view(request.action).substr(0, request.action.find('@'));  // of a queue with a name for each destination
   const auto header = [&](std::string_view name, std::string_view value) {
     const bool is_configured = std::ranges::any_of(peer.headers, [name](auto& own) { return iequals(own.first, name); });
     if (!is_configured && is_field_value(value)) out.append(name).append(": ").append(value).append("\r\n");
+    else if (!is_configured) peer.on_dropped_header(action, name);
   };
   const auto id = (request.id_scope.empty() ? "" : request.id_scope + ":") + without_dots(request.id.str());
   const auto timestamp = std::to_string(std::time(nullptr));  // of this attempt
@@ -80,14 +88,16 @@ core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, cons
   if (peer.secrets) header("webhook-signature", sign_standard(*peer.secrets->keys(), id, timestamp, content.bytes));
   header("Idempotency-Key", request.id.str());
   header("X-Flexi-Id", request.id.str());
-  header("X-Flexi-Action", request.action.substr(0, request.action.find('@')));  // of a queue with a name for each destination
+  header("X-Flexi-Action", action);
   // Without the e-mail address: a receiver may be a third party.
   if (const auto caller = split_caller(context.caller); !caller.name.empty()) header("X-Flexi-Caller", caller.name);
   if (!content.key.empty()) header("X-Flexi-Key", content.key);
   if (request.accepted_at != core::Timestamp{}) header("X-Flexi-Accepted-At", core::to_rfc3339(request.accepted_at));
   if (context.trace.valid()) header("traceparent", context.trace.to_traceparent());
-  for (auto& [name, value] : content.headers)
+  for (auto& [name, value] : content.headers) {
     if (is_of_the_message(name) && !(peer.access_token && iequals(name, "Authorization"))) header(name, value);
+    else if (!describes_earlier_hop(name)) peer.on_dropped_header(action, name);
+  }
   out.append("\r\n").append(content.bytes);
   return core::ok();
 }
