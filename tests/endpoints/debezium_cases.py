@@ -5,7 +5,6 @@ import datetime
 import json
 
 import bson
-import pytest
 from bson.raw_bson import RawBSONDocument
 from change_support import run_copy
 
