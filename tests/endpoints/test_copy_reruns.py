@@ -188,3 +188,13 @@ def test_says_that_a_removed_output_gets_only_new_messages(tmp_path, name):
     assert not is_reported(1) and not is_reported(2)
     (tmp_path / name).unlink()
     assert is_reported(3) and not is_reported(4)
+
+
+def test_targets_that_the_file_system_merges_cause_a_warning(tmp_path):
+    """A hard link stands in for a file system that ignores case."""
+    (tmp_path / "merged").mkdir()
+    (tmp_path / "merged/de.jsonl").touch()
+    (tmp_path / "merged/DE.jsonl").hardlink_to(tmp_path / "merged/de.jsonl")
+    for folder in ("apart", "merged"):
+        said = run_copy(tmp_path, "-", folder + "/{{ $.c }}.jsonl", stdin=b'{"c":"de"}\n{"c":"DE"}\n').said
+        assert ("ignores case" in said) == (folder == "merged")

@@ -16,6 +16,7 @@
 #include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/container_formats.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -24,7 +25,7 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kMaxOpenTargets = 32;
+constexpr std::size_t kMaxOpenTargets = 32, kMaxSpellings = 4096;
 constexpr std::size_t kConcurrentTargets = 16;  ///< concurrent syncs share the file system's commits
 constexpr std::size_t kMaxTargetNameBytes = 230;  ///< leaves room for the suffixes of the journal and of rotation
 constexpr std::size_t kMaxPartNameBytes = 190;    ///< and for that of a further binary file
@@ -94,8 +95,17 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
   /// A file that is done is closed before those that this delivery still needs.
   void put_back(const std::string& target, std::unique_ptr<core::Destination> file) {
     const std::lock_guard lock(mutex_);
+    check_case(target);
     open_.emplace(target, Target{.file = std::move(file), .last_delivery = delivery_number_ - 1});
     if (open_.size() > kMaxOpenTargets) open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
+  }
+
+  void check_case(const std::string& target) {
+    if (spellings_.size() == kMaxSpellings) spellings_.clear();
+    const auto name = target.substr(prefix_bytes_);
+    const auto& first = spellings_.try_emplace(runtime::in_lower_case(name), name).first->second;
+    if (std::error_code ignored; first != name && std::filesystem::equivalent(folder_ + first, folder_ + name, ignored))
+      warn_once(folder_ + ": the file system ignores case, so values that differ only in case share a file (if that is intended, use lower() in the template)");
   }
 
   const std::size_t prefix_bytes_;  ///< of each target, which `folder_` replaces
@@ -105,6 +115,7 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
   std::mutex mutex_;
   std::map<std::string, Target, std::less<>> open_;  ///< without those that are being written
   std::set<std::string> file_warnings_;
+  std::map<std::string, std::string> spellings_;  ///< of names, by their lower case
   std::uint64_t delivery_number_ = 0;
   std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 };
