@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "drivers/wire/service_answer.hpp"
+#include "pipeline/kept_origin.hpp"
 #include "runtime/async/completion.hpp"
 
 namespace flexi::pipeline {
@@ -77,7 +78,22 @@ void CursorState::disarm() {
   if (guard_.disarm()) committer_.commit_soon();
 }
 
+void CursorState::check_origin(const core::Entry& entry, DestinationSpec& destination) const {
+  auto& names = destination.origin_names;
+  for (std::size_t i = 0; i < names.size();) {
+    if (is_origin_kept(entry.origin, names[i])) {
+      ++i;
+      continue;
+    }
+    const auto name = names[i];
+    std::erase(names, name);
+    environment_.log.warning("origin('" + name + "') is null for messages that arrived before an expression named it: to get it, read their source again",
+                             {{"destination", destination.identity.label}});
+  }
+}
+
 bool CursorState::withhold(Item& item, const core::Entry& entry) {
+  if (destination_ && !destination_->origin_names.empty()) check_origin(entry, *destination_);
   if (guard_.is_culprit(item.offset)) {
     auto& failures = item.edit_failures();
     failures.reason = "internal: the process died " + std::to_string(guard_.crashes()) + " times while it handled this message";

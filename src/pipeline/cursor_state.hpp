@@ -74,6 +74,8 @@ class CursorState {
   void describe(DestinationStatus& status) const;
 
  private:
+  /// Warns once of each part that an expression reads, but that was not kept.
+  void check_origin(const core::Entry& entry, DestinationSpec& destination) const;
   /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a deadline after `time`
   bool abandon(const Item& item, const core::Entry& entry, core::Timestamp time);
 

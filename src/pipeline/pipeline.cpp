@@ -8,6 +8,7 @@
 #include "drivers/wire/query_id.hpp"
 #include "pipeline/generation.hpp"
 #include "pipeline/ids.hpp"
+#include "pipeline/kept_origin.hpp"
 #include "pipeline/lineage.hpp"
 #include "pipeline/pipeline_impl.hpp"
 #include "runtime/async/completion.hpp"
@@ -148,6 +149,7 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
     const auto& action = plan.actions[i];
     auto& running = *configured.at(spec.action);
     running.origin_host = spec.origin_host;
+    running.origin_names = spec.origin_names;
     for (auto& destination : spec.destinations)
       if (destination.steps || !destination.action.empty()) destination.into = &configured.at(destination.steps ? spec.action : destination.action)->flow;
     for (std::size_t j = 0; j < spec.destinations.size(); ++j) {
@@ -265,6 +267,7 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   const auto now = impl_->environment.scheduler.now();
   const auto traceparent = context.trace.to_traceparent();
   if (const auto& host = running->second->origin_host; !host.empty()) core::append_header(request.origin, {.name = "host", .value = host});
+  add_null_origins(request.origin, running->second->origin_names);
   if (!impl_->environment.journal.has_extended_entries()) request.origin.clear();
   auto hops = context.hops;
   const auto cells = drivers::wire::CellHop::take_from(hops);

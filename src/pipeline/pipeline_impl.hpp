@@ -24,6 +24,7 @@ struct RunningFlow {
   Flow flow;
   Writer writer;
   std::string origin_host;  ///< FlowSpec::origin_host; guarded by Pipeline::Impl::mutex
+  std::vector<std::string> origin_names;  ///< likewise
 };
 
 SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason);

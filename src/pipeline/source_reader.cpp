@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "pipeline/ids.hpp"
+#include "pipeline/kept_origin.hpp"
 
 namespace flexi::pipeline {
 
@@ -165,6 +166,7 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
   if (spec_.origin.topic) keep("topic", origin.topic);
   if (spec_.origin.sender) keep("sender", origin.sender);
   keep("host", spec_.origin.host);
+  add_null_origins(origin_, spec_.origin.names);
   entry.origin.encoded = origin_;
   entry.is_control = origin.is_control;
   if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;

@@ -70,6 +70,7 @@ struct DestinationSpec {
   Flow* into = nullptr;  ///< set by the pipeline: where these two append
   std::string owner{};  ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
   std::function<void(const core::Error&)> on_failure{};  ///< receives each new reason why `ordered` is down; null: the log does
+  std::vector<std::string> origin_names{};  ///< what its expressions pass to origin()
   bool warns_of_known_ids = true;  ///< when `ordered` skips a new record
 };
 
@@ -77,6 +78,7 @@ struct DestinationSpec {
 struct KeptOrigin {
   bool file = false, topic = false, sender = false;
   std::string host{};
+  std::vector<std::string> names{};  ///< of all parts that are read
   friend bool operator==(const KeptOrigin&, const KeptOrigin&) = default;
 };
 
@@ -119,6 +121,7 @@ struct FlowSpec {
   /// committed, and are not kept locally. Such destinations must allow calls from two threads.
   bool write_through = false;
   std::string origin_host{};            ///< KeptOrigin::host, for callers' messages
+  std::vector<std::string> origin_names{};  ///< KeptOrigin::names, likewise
   bool needs_extended_entries = false;  ///< see Journal::has_extended_entries()
 };
 

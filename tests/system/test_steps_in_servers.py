@@ -212,3 +212,18 @@ def test_kills_lose_and_double_no_output(start, tmp_path):
         server.crash_and_restart()
     expect_lines(server.folder / "out", [text for row in rows for text in row])
     server.expect_ledger(accepted=6000 + 3 * 9000, in_flight=0)
+
+
+def test_an_origin_that_was_not_kept_causes_one_warning(serve, tmp_path):
+    def settings(*names):
+        return action(sources=["file:in?follow=yes"], steps=[f"set $.{name} = origin('{name}')" for name in names], to=["file:out"])
+
+    append(tmp_path / "in", numbered(0, 2))
+    server = serve(settings("topic"))
+    server.send({})
+    until(lambda: len(lines(tmp_path / "out")) == 3, "all have arrived")
+    server.reload(settings("topic", "line", "file"))
+    server.cli("messages", "replay", "--to", "orders@steps", "--yes")
+    until(lambda: len(lines(tmp_path / "out")) == 6, "all are replayed")
+    server.terminate()
+    assert re.findall(r"origin\('(\w+)'\) is null", server.log()) == ["file"]

@@ -2,6 +2,7 @@
 #include "apps/flows/flow_specs.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/chained_actions.hpp"
@@ -12,6 +13,7 @@
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "drivers/wire/digest_id.hpp"
 #include "expressions/ambiguous_names.hpp"
+#include "expressions/expression.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
@@ -106,6 +108,10 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
   return spec;
 }
 
+void add_origin_names(pipeline::DestinationSpec& spec, const std::string& expression) {
+  std::ranges::move(expressions::origin_names(expression), std::back_inserter(spec.origin_names));
+}
+
 }  // namespace
 
 pipeline::Limits flow_limits(const QueueOptions& queue) {
@@ -124,6 +130,8 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
 
 Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const DestinationOptions& options,
                                  std::function<void(const std::string&)> warn) {
+  spec.origin_names = expressions::Template::origin_names(url);
+  for (const auto& text : {options.when, options.shape}) add_origin_names(spec, text);
   if (!options.when.empty() || !options.shape.empty()) {
     FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, warn));
   }
@@ -217,6 +225,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   pipeline::DestinationSpec spec{
       .identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
       .steps = steps::in_parallel(std::move(chain).value())};
+  for (const auto& text : options.steps) add_origin_names(spec, text);
   spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;
 }
@@ -225,12 +234,13 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
   pipeline::FlowSpec flow{
       .action = action, .renamed_from = options.renamed_from, .retention = {options.retention, options.retention_max_bytes}, .write_through = writes_through()};
   const auto reads = [&options](const char* name) { return std::ranges::count(options.origin_names, name) > 0; };
+  flow.origin_names = options.origin_names;
   if (reads("host")) flow.origin_host = ports_.origin_host;
   for (std::size_t i = 0; auto& identity : identities_of(action, options.from)) {
     FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader, options.public_only));
     FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
     source.has_group = placement == connectors::Connector::Placement::group;
-    source.origin = {.file = reads("file"), .topic = reads("topic"), .sender = reads("sender"), .host = flow.origin_host};
+    source.origin = {.file = reads("file"), .topic = reads("topic"), .sender = reads("sender"), .host = flow.origin_host, .names = flow.origin_names};
     flow.sources.push_back(std::move(source));
   }
 
