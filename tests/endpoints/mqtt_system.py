@@ -46,6 +46,7 @@ class Mqtt(System):
         self.port = self.ports.take()
         self.process = None
         self.reader = None
+        self.subscribed_at = {}  # the server's process, by client; is_connected() stays true for a while after a kill
         self.extra = ""  # more of the server's configuration
         self.came = collections.defaultdict(list)
 
@@ -83,15 +84,15 @@ class Mqtt(System):
     def client(self, name: str, take: "collections.abc.Callable[[paho.MQTTMessage], object]", topics: str) -> "paho.Client":
         """Subscribed, also after a restart of the server, with a thread of its own."""
         client = paho.Client(name, protocol=paho.MQTTv5)
-        subscribed = []
+        self.subscribed_at.pop(name, None)
         client.on_connect = lambda *_: client.subscribe(topics, qos=1)
-        client.on_subscribe = lambda *_: subscribed.append(True)
+        client.on_subscribe = lambda *_: self.subscribed_at.update({name: self.process})
         client.on_message = lambda _client, _data, message: take(message)
         session = Properties(PacketTypes.CONNECT)
         session.SessionExpiryInterval = 3600
         client.connect("127.0.0.1", self.port, clean_start=False, properties=session)
         client.loop_start()
-        eventually(lambda: subscribed, "the test's client has its topics")
+        eventually(lambda: name in self.subscribed_at, "the test's client has its topics")
         return client
 
     def source(self, name: str) -> str:
@@ -111,7 +112,7 @@ class Mqtt(System):
         pass
 
     def put(self, name: str, messages: list[Message]) -> None:
-        eventually(self.reader.is_connected, "the test's client is connected")
+        eventually(lambda: self.subscribed_at["the-test"] is self.process and self.reader.is_connected(), "the test's client is connected")
         sent = []
         for message in messages:
             properties = Properties(PacketTypes.PUBLISH)
