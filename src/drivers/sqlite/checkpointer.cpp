@@ -80,7 +80,7 @@ void Checkpointer::run() {
     step_wanted_ = false;
     lock.unlock();
     if (is_open(own)) copy_log(*own);
-    if (own && is_open(syncing)) write_back(*syncing);
+    if (is_step && own && is_open(syncing)) write_back(*syncing);
     lock.lock();
     if (!is_step) state_ = State::copied;
     changed_.notify_all();
