@@ -84,6 +84,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT FLEXI_SANITIZE AND NOT FLEXI_Q
     string(SUBSTRING ${profile_hash} 0 12 profile_hash)  # another profile is another command line, so that everything is compiled by it
     file(ARCHIVE_EXTRACT INPUT ${profile_archive} DESTINATION ${CMAKE_BINARY_DIR}/profile-${profile_hash})
     list(APPEND profile_options -fprofile-use=${CMAKE_BINARY_DIR}/profile-${profile_hash}/release.profdata -Wno-backend-plugin)
+    # The kernel maps code in large blocks, so start-up functions that are spread over the program would make most of it resident.
+    if(LLD)
+      list(APPEND profile_options -ffunction-sections)
+      target_link_options(flexi_flags INTERFACE
+        "LINKER:--symbol-ordering-file=${CMAKE_BINARY_DIR}/profile-${profile_hash}/startup.order,--no-warn-symbol-ordering,-z,keep-text-section-prefix")
+    endif()
   endif()
   target_compile_options(flexi_flags INTERFACE ${profile_options})
 endif()
