@@ -37,7 +37,7 @@ using formats::LineEncoder;
 
 namespace {
 
-constexpr std::size_t kMinBatchBytes = 128 * 1024, kPrefetchDistance = 8;
+constexpr std::size_t kMinBatchBytes = 128 * 1024;
 constexpr int kMaxFilesPerDay = 10'000;
 
 std::string day_of(std::time_t time) {
@@ -76,6 +76,8 @@ class FileDestination final : public core::Destination, public drivers::Destinat
     return result;
   }
 
+  /// Each batch costs two syncs, and a compaction then keeps only one batch.
+  std::size_t max_batch_records() const override { return options_.once && file_ ? Journal::kKeptIds : Destination::max_batch_records(); }
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
 

@@ -9,6 +9,8 @@
 
 namespace flexi::connectors::file {
 
+inline constexpr std::size_t kPrefetchDistance = 16;
+
 /// A set of uniformly distributed numbers, by open addressing: a node-based set would allocate once per record.
 class FingerprintSet {
  public:
@@ -22,7 +24,10 @@ class FingerprintSet {
       for (auto number : old)
         if (number != 0) slots_[find(number)] = number;
     }
-    for (auto number : numbers) slots_[find(number)] = number | 1;
+    for (std::size_t i = 0; i < numbers.size(); ++i) {
+      if (i + kPrefetchDistance < numbers.size()) prefetch(numbers[i + kPrefetchDistance]);
+      slots_[find(numbers[i])] = numbers[i] | 1;
+    }
   }
 
   void clear() {

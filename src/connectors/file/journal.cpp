@@ -25,8 +25,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kLockPoll{1}, kLockTimeout{4'000};
 constexpr std::size_t kMaxJournalBytes = 1 << 20;
-/// What compaction keeps: ids up to either of the first two limits, and the offsets of that many writers.
-constexpr std::size_t kKeptBytes = kMaxJournalBytes / 2, kKeptIds = 24'000, kKeptWriters = 2'000;
+/// What compaction keeps: ids up to this size or Journal::kKeptIds, and the offsets of that many writers.
+constexpr std::size_t kKeptBytes = kMaxJournalBytes / 2, kKeptWriters = 2'000;
 
 bool sync_name(const std::filesystem::path& file) { return runtime::sync_folder(file.parent_path()); }
 
@@ -168,7 +168,9 @@ Journal::Offsets Journal::offsets_without_ids(std::uint64_t writer, std::uint32_
 Result<void> Journal::append(Intent intent) {
   auto line = intent.encode();
   if (static_cast<std::size_t>(end_) + line.size() > kMaxJournalBytes) {
-    FLEXI_TRY(compact());
+    compact();
+    entries_.push_back({.intent = std::move(intent), .line = std::move(line)});
+    return rewrite();
   }
   if (write_all(journal_, line) != line.size() || ::fdatasync(journal_.fd()) != 0) return failure();
   index(intent);
@@ -177,7 +179,7 @@ Result<void> Journal::append(Intent intent) {
   return core::ok();
 }
 
-Result<void> Journal::compact() {
+void Journal::compact() {
   std::vector<Entry> kept;
   std::set<std::uint64_t> writers;
   std::size_t bytes = 0, ids = 0;
@@ -198,7 +200,6 @@ Result<void> Journal::compact() {
   }
   std::reverse(kept.begin(), kept.end());
   entries_ = std::move(kept);
-  return rewrite();
 }
 
 Result<void> Journal::rewrite() {

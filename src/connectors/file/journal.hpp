@@ -32,6 +32,8 @@ std::string journal_path(const std::filesystem::path& output);
 /// Lifetime/threads: one thread; all other calls are made between lock() and unlock()
 class Journal {
  public:
+  static constexpr std::size_t kKeptIds = 24'000;
+
   struct Offsets {
     std::uint64_t first = 0, end = 0;
     std::int64_t accepted_until = 0;  ///< a data folder that was rolled back reuses offsets, but for records accepted later
@@ -68,7 +70,7 @@ class Journal {
   core::Result<void> read_new_entries();
   core::Result<void> recover_last(const Redelivered& redelivered);
   core::Result<void> forget_removed_batches();
-  core::Result<void> compact();
+  void compact();
   core::Result<void> rewrite();
   void index(const Intent& intent);
   void reindex();
