@@ -42,6 +42,8 @@ class FileWriter {
   virtual core::Result<void> finish() = 0;
   /// For the records so far, if the format takes the option `types`.
   virtual std::vector<FileColumn> columns() const { return {}; }
+  /// What the format could not preserve of the records so far; empty: nothing.
+  virtual std::string warning() const { return {}; }
   /// core::Destination::escaped_cells()
   virtual std::uint64_t escaped_cells() const { return 0; }
 };

@@ -43,7 +43,13 @@ Result<Timestamp> BatchSender::send() {
   }
   const auto count = std::min(limit, cursor_.window().items().size());
   FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].offset));
-  if (cursor_.may_send()) deliver_batch(count);  // the process may have been stalled since the last check
+  if (cursor_.may_send()) {  // the process may have been stalled since the last check
+    deliver_batch(count);
+    if (!cursor_.may_send())
+      cursor_.environment().log.warning(
+          "the lease expired during a delivery, so without fencing that batch may have overwritten later changes: if the destination is a mirror, verify it",
+          {{"destination", cursor_.destination()->identity.label}});
+  }
   cursor_.disarm();
   return Scheduler::kAgain;
 }

@@ -211,6 +211,9 @@ class Reconciler {
     if (saved) result_.notes.push_back(identity.label + ": it has returned to an earlier address, and resumes at its position there");
     else if (has_moved)
       result_.notes.push_back(identity.label + ": its address has changed; it resumes if that is the same file, table or stream, and otherwise starts afresh");
+    if (has_moved && !row.checkpoint.empty() && differs_only_in_hosts(row.identity.address, identity.address))
+      result_.notes.push_back(identity.label +
+                              ": its former host and the new one may share a position; if the servers are unrelated, give the source another name");
     row.identity = identity;
   }
 

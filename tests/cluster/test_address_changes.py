@@ -60,6 +60,7 @@ def test_a_respelled_host_delivers_once(cluster):
         node.reload(settings)
         insert(cluster, "old_in", 10 * turn, 10 * turn + 10)
         expect_rows(cluster, "old_out", range(10 * turn + 10))
+    assert "may share a position" in first.log()
     assert len(first.get("/system")["destinations"]) == 1
 
 

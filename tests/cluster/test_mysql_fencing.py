@@ -34,6 +34,8 @@ def test_an_owner_that_freezes_within_a_transaction_is_fenced(cluster):
         eventually(lambda: read()[-1] == 2, "the successor has delivered")
         first.process.send_signal(signal.SIGCONT)
         eventually(lambda: cluster.owners(first)["orders@out"] == {second.process.pid}, "the former owner has noticed")
+        eventually(lambda: "the lease expired during a delivery" in first.log(), "it reports its late batch")
+        assert "the lease expired" not in second.log()
 
         server.run("shop", "UPDATE flexiconnect_cursors SET last_offset = last_offset + 1000 WHERE writer LIKE '%/fence'")
         second.send({"n": 3})

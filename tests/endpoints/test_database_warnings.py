@@ -192,3 +192,28 @@ def test_a_mysql_user_who_cannot_see_triggers(binlog_server, tmp_path):
         database.sql(f"GRANT {privileges} ON {database.name}.* TO {user}")
         said = send(tmp_path, database.url("/t?apply=changes", login=f"{user}:{mysql_server.PASSWORD}"), event("c", 1))
         assert said.count("cannot see triggers") == count
+
+
+@pytest.mark.parametrize("count", [1, 300], ids=["insert", "copy"])
+@pytest.mark.parametrize("option", ["id=none", "id=message_id", "upsert=n"])
+def test_a_postgres_trigger_drops_a_row(shop, tmp_path, option, count):
+    shop.sql("""CREATE TABLE t (n int UNIQUE, message_id text UNIQUE);
+        CREATE FUNCTION sift() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN IF NEW.n < 0 THEN RETURN NULL; END IF; RETURN NEW; END';
+        CREATE TRIGGER sift BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION sift()""")
+
+    def copy(numbers):
+        rows = "".join(json.dumps({"n": n} | ({"message_id": f"m{n}"} if "message_id" in option else {})) + "\n" for n in numbers)
+        return run_copy(tmp_path, "-", shop.url(f"/t?{option}"), stdin=rows.encode()).said
+
+    for _ in range(1 if option == "id=none" else 2):  # a duplicate is not a dropped row
+        assert "dropped" not in copy(range(count))
+    assert copy(range(-count, 0)).count("has dropped a row") == 1
+
+
+@pytest.mark.parametrize(("name", "warnings"), [("sifted", 1), ("ignoring", 1), ("routed", 0), ("plain", 0)])
+def test_sqlite_drops_a_row(tmp_path, name, warnings):
+    with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
+        connection.executescript("""CREATE TABLE plain (n int); CREATE TABLE ignoring (n int UNIQUE ON CONFLICT IGNORE);
+            create table sifted (n int); CREATE TRIGGER sift BEFORE INSERT ON sifted BEGIN SELECT RAISE(IGNORE); END;
+            CREATE VIEW routed AS SELECT n FROM plain; CREATE TRIGGER route INSTEAD OF INSERT ON routed BEGIN INSERT INTO plain VALUES (NEW.n); END""")
+    assert run_copy(tmp_path, "-", f"sqlite:t.db?table={name}", stdin=b'{"n":1}\n' * 3).said.count("has dropped a row") == warnings

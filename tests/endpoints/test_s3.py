@@ -265,3 +265,9 @@ def test_tls(tmp_path, request):
     url = server.url("tls/", f"ca_file={authority.file('ca.pem')}")
     run_copy(tmp_path, "-", url, stdin=rows(3))
     assert run_copy(tmp_path, url, "-").stdout == rows(3)
+
+
+def test_csv_merges_null_and_empty_text(mock, tmp_path):
+    for second, warnings in ((b'"x"', 0), (b'""', 1)):
+        said = run_copy(tmp_path, "-", mock.url("cells/", "format=csv"), stdin=b'{"n":1,"a":null}\n{"n":2,"a":%s}\n' % second).said
+        assert said.count('"a" has both null and empty text') == warnings

@@ -79,6 +79,7 @@ void InsertWarnings::note(const Row& row) {
 }
 
 void InsertWarnings::discard() {
+  has_dropped_row_ = false;
   for (auto& [name, state] : states_) {
     state.highest = 0;
     state.problem.clear();
@@ -92,6 +93,10 @@ std::vector<std::string> InsertWarnings::take(Table& table, const TableAddress& 
     if (state.problem.empty()) continue;
     warnings.push_back(address.name + ": " + state.problem);
     state.has_warned = true;
+  }
+  if (has_dropped_row_) {
+    warnings.push_back(address.name + ": a trigger or rule has dropped a row, which counts as delivered (to get a dead letter, let it raise an exception)");
+    has_warned_of_dropped_row_ = true;
   }
   discard();
   return warnings;

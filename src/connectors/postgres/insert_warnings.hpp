@@ -12,7 +12,7 @@
 
 namespace flexi::connectors::postgres {
 
-/// Finds what an INSERT does without an error: it rounds values, drops time zones, and leaves sequences behind. Each column gets one warning.
+/// Finds what an INSERT does without an error: it rounds values, drops time zones or rows, and leaves sequences behind. Each column gets one warning.
 /// Lifetime/threads: the destination's thread
 class InsertWarnings {
  public:
@@ -22,6 +22,9 @@ class InsertWarnings {
   /// After each Table::describe().
   core::Result<void> prepare(Table& table);
   void note(const Row& row);
+  /// Not for views and parent tables, whose triggers store their rows elsewhere.
+  bool watches_dropped_rows(const Table& table) const { return !has_warned_of_dropped_row_ && table.stores_rows() && !table.has_children; }
+  void note_dropped_row() { has_dropped_row_ = true; }
   /// The noted rows were not stored.
   void discard();
   /// The noted rows are committed.
@@ -42,6 +45,7 @@ class InsertWarnings {
   static std::string check_sequence(Table& table, const TableAddress& address, const std::string& name, ColumnState& state);
 
   const bool may_round_;
+  bool has_dropped_row_ = false, has_warned_of_dropped_row_ = false;
   std::int64_t table_oid_ = 0;
   std::map<std::string, ColumnState> states_;
   std::vector<const Column*> row_columns_;  ///< of the last row

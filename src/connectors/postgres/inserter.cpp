@@ -21,6 +21,8 @@ constexpr std::size_t kMinCopyRecords = 64;  ///< COPY costs an additional round
 constexpr std::size_t kMinCopyRecordsInPipeline = 256, kMaxPipelineLength = 512;
 constexpr std::chrono::seconds kMaxTransactionTime{1};
 constexpr std::string_view kUniqueViolation = "23505", kDataException = "22000";
+/// Those BEFORE INSERT FOR EACH ROW.
+constexpr const char* kSelectBeforeTriggers = "SELECT FROM pg_trigger WHERE tgrelid = $1::text::regclass AND tgtype & 7 = 7";
 
 std::string key_of(const Row& row, const Target& target) {
   std::string key;
@@ -133,8 +135,9 @@ Result<std::size_t> Inserter::copy_run(Records records) {
     }
     return buffer_;
   };
-  if (auto copied = table_.connection->copy_in(copy_statement(address_, first.columns), next_chunk, kStatementTimeout); !copied)
-    return explain(std::move(copied).error());
+  auto copied = table_.connection->copy_in(copy_statement(address_, first.columns), next_chunk, kStatementTimeout);
+  if (!copied) return explain(std::move(copied).error());
+  if (copied.value() < count && warnings_.watches_dropped_rows(table_)) warnings_.note_dropped_row();
   return count;
 }
 
@@ -169,9 +172,26 @@ Result<void> Inserter::send_queued() {
   const auto affordable = std::ssize(runs) * kMaxTransactionTime / (std::chrono::steady_clock::now() - start + std::chrono::microseconds(1));
   if (runs.size() == pipeline_length_ || affordable < std::ssize(runs))
     pipeline_length_ = std::clamp<std::size_t>(static_cast<std::size_t>(affordable), 1, kMaxPipelineLength);
-  for (std::size_t i = 0; i < runs.size() && target_.key.empty(); ++i) {
-    FLEXI_TRY(check_skipped(runs[i], statements[i].values, static_cast<std::size_t>(answers.value()[i].touched())));
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const auto inserted = static_cast<std::size_t>(answers.value()[i].touched());
+    FLEXI_TRY(inserted < runs[i].records.size() ? check_dropped(runs[i], statements[i].values) : core::ok());
+    FLEXI_TRY(target_.key.empty() ? check_skipped(runs[i], statements[i].values, inserted) : core::ok());
   }
+  return core::ok();
+}
+
+Result<void> Inserter::check_dropped(const QueuedRun& run, const std::vector<pg::Value>& values) {
+  if (!warnings_.watches_dropped_rows(table_)) return core::ok();
+  if (!target_.needs_cursor()) {  // the rows may have been duplicates
+    if (!has_before_trigger_.has_value()) {
+      FLEXI_TRY(const auto triggers, execute(kSelectBeforeTriggers, {pg::text(address_.table)}));
+      has_before_trigger_ = triggers.size() > 0;
+    }
+    if (has_before_trigger_ == false) return core::ok();
+    FLEXI_TRY(const auto missing, execute(missing_query(address_, target_, run.columns), values));
+    if (missing.size() == 0) return core::ok();
+  }
+  warnings_.note_dropped_row();
   return core::ok();
 }
 

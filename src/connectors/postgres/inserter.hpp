@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -63,6 +64,8 @@ class Inserter {
   core::Result<std::size_t> copy_run(Records records);
   core::Result<std::size_t> write_run(Records records);
   core::Result<void> send_queued();
+  /// For a statement that has written fewer rows than it was given.
+  core::Result<void> check_dropped(const QueuedRun& run, const std::vector<pg::Value>& values);
   core::Result<void> check_skipped(const QueuedRun& run, const std::vector<pg::Value>& values, std::size_t inserted);
   /// @return whether the record at this index exists and has the given columns
   bool convert_next(Records records, std::size_t index, const Row& like);
@@ -79,6 +82,7 @@ class Inserter {
   std::string sqlstate_, buffer_;
   bool has_next_ = false, refused_first_ = false, expects_duplicates_ = false, is_outdated_ = false;
   bool has_copied_ = false, is_retry_ = false;  ///< of the current transaction
+  std::optional<bool> has_before_trigger_;
   std::vector<pg::BoundStatement> statements_;
   std::vector<QueuedRun> runs_;  ///< one for each of those
   std::size_t pipeline_length_ = 1;

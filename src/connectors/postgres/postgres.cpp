@@ -52,7 +52,7 @@ const Guarantee kDestinationGuarantee{
         "`flexiconnect_cursors`.",
         "That row covers crashes and outages, but not a new data folder, `restore` or `--restart`, and cannot be used where RabbitMQ is the buffer.",
         "Where `synchronous_commit` is `off`, its transactions use `local`, so a crash of the server loses nothing.",
-        "A row that a trigger skips counts as delivered.",
+        "A row that a trigger drops counts as delivered, with a warning unless the table is a view or has inheritance children.",
     }};
 
 }  // namespace

@@ -144,6 +144,11 @@ std::string keyless_statement(const std::string& scope, Columns before, Columns 
          " WHERE " + condition + " LIMIT 1)";
 }
 
+std::string missing_query(const TableAddress& address, const Target& target, Columns columns) {
+  const auto is_given = target.key.empty() ? has_given_id(target, columns) : has_given_key(target, columns);
+  return "SELECT FROM " + given_rows(target, columns) + " WHERE NOT EXISTS (SELECT FROM " + address.table + " AS t WHERE " + is_given + ") LIMIT 1";
+}
+
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns) {
   // Not every type has an equality operator.
   const auto stored = list_of(columns, [](auto& column, auto&&) { return "t." + quoted_name(column.name); });

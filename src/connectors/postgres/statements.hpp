@@ -36,6 +36,8 @@ std::string reinsert_statement(const TableAddress& address, const std::string& s
 std::string delete_statement(const std::string& scope, const Target& target);
 /// Updates one row that equals `before`, or deletes it if `after` is empty. The parameters are single cells: those of `before`, then those of `after`.
 std::string keyless_statement(const std::string& scope, Columns before, Columns after, std::span<const pg::Value> parameters);
+/// Returns a row if the table lacks one of the keys or ids.
+std::string missing_query(const TableAddress& address, const Target& target, Columns columns);
 /// Returns a row if the table has one of the ids with other values.
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns);
 /// Converts a text expression to the column's type, without truncating it.

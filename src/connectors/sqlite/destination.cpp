@@ -118,6 +118,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
       auto outcome = applier_->apply(records[count]);
       if (!outcome) return std::optional(Failure{.index = count, .error = std::move(outcome).error()});
       duplicates += outcome.value() == Applier::Outcome::duplicate;
+      if (outcome.value() == Applier::Outcome::dropped)
+        warn_once(address_.name + ": a trigger or constraint has dropped a row, which counts as delivered (to get a dead letter, replace IGNORE with ABORT)");
       cursor.pass(records[count]);
     }
     FLEXI_TRY(delivery.writer.empty() ? core::ok() : save_cursor(delivery.writer, cursor));

@@ -18,7 +18,8 @@ core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers:
 /// Turns records into statements, inside the destination's transaction. It is replaced after a rollback, and when another connection has written.
 class Applier {
  public:
-  enum class Outcome { written, duplicate };
+  /// `dropped`: by a trigger or an ON CONFLICT clause
+  enum class Outcome { written, duplicate, dropped };
 
   virtual ~Applier() = default;
   /// Starts a transaction that will have some of the first records. An error makes them wait.

@@ -41,7 +41,8 @@ class RowApplier final : public Applier {
       if (is_known) return Outcome::duplicate;
     }
     FLEXI_TRY(key_.empty() ? writer_->insert() : writer_->upsert(key_));
-    return Outcome::written;
+    // SQLite does not count the rows that a view's trigger writes.
+    return session_.changed_rows() == 0 && writer_->table().sql.starts_with("CREATE TABLE") ? Outcome::dropped : Outcome::written;
   }
 
  private:

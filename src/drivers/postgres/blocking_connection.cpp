@@ -154,7 +154,7 @@ Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeou
   return read_answer(std::chrono::steady_clock::now() + timeout);
 }
 
-Result<void> BlockingConnection::copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, milliseconds timeout) {
+Result<std::size_t> BlockingConnection::copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
@@ -164,8 +164,8 @@ Result<void> BlockingConnection::copy_in(const std::string& sql, const std::func
     FLEXI_TRY(flush(deadline));
   }
   if (PQputCopyEnd(connection, nullptr) != 1) return lost(words_of(connection));
-  FLEXI_TRY(read_answer(deadline));
-  return core::ok();
+  FLEXI_TRY(const auto answer, read_answer(deadline));
+  return static_cast<std::size_t>(answer.touched());
 }
 
 Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, milliseconds idle_timeout) {

@@ -48,8 +48,8 @@ class BlockingConnection {
   core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
-  /// Runs COPY … FROM STDIN. @param next_chunk empty at the end
-  core::Result<void> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
+  /// Runs COPY … FROM STDIN. @param next_chunk empty at the end. @return how many rows it has inserted
+  core::Result<std::size_t> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
   /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
   core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, std::chrono::milliseconds idle_timeout);
   /// After run() of START_REPLICATION. @return the next message, valid until the next call; empty: none came in time; an Error if the stream has ended

@@ -104,7 +104,7 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     if (content.is_spooled) {
       FLEXI_TRY(content.records, encode_spooled(sealed_, reject));
     }
-    if (content.records > 0) warn_of_types(content, manifest_.objects[sealed_].name.key);
+    if (content.records > 0) warn_of_content(content, manifest_.objects[sealed_].name.key);
     if (content.is_spooled) content.close();
     if (content.records > 0 && !content.preferred_key.empty()) {
       FLEXI_TRY(claim(content.preferred_key, manifest_.objects[sealed_].name));
@@ -160,10 +160,11 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     return by_schema[std::string(schema)] = static_cast<Index>(contents_.size() - 1);
   }
 
-  void warn_of_types(const Content& content, const std::string& key) {
+  void warn_of_content(const Content& content, const std::string& key) {
     const auto folder = key.substr(0, key.rfind('/') + 1);
     const auto warning = drift_.check(content.preferred_key.empty() ? folder : content.preferred_key, !layout_.names_object(), content.writer->columns());
     if (!warning.empty() && warn_) warn_(warning);
+    if (const auto loss = content.writer->warning(); !loss.empty() && warn_ && !std::exchange(has_warned_of_values_, true)) warn_(key + ": " + loss);
   }
 
   Result<void> claim(const std::string& key, ObjectName& name) {
@@ -230,7 +231,7 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   const std::unique_ptr<ObjectStore> store_;
   const ObjectLayout layout_;
   Warn warn_;
-  bool has_warned_of_name_ = false;
+  bool has_warned_of_name_ = false, has_warned_of_values_ = false;
   TypeDrift drift_;
   std::atomic<std::uint64_t> escaped_cells_ = 0;
 
