@@ -70,7 +70,8 @@ Result<void> CsvWriter::append(std::string& out, std::string_view json) {
     if (column == names.end() && is_formula(name)) column = std::ranges::find(names, "'" + std::string(name));
     if (column == names.end()) {
       const auto row = CsvWriter{names, delimiter, false}.header();
-      return core::invalid_argument("the table has no column \"" + std::string(name) + "\": its header is " + row.substr(0, row.size() - 2));
+      return core::invalid_argument("the file has no column \"" + std::string(name) + "\": its header is " + row.substr(0, row.size() - 2) +
+                                    " (list all columns of a new file with ?columns=)");
     }
     cells[static_cast<std::size_t>(column - names.begin())] = &members[i];
   }

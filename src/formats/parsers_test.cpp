@@ -103,7 +103,8 @@ TEST(CsvWriter, WritesWhatItReads) {
   text.clear();
   ASSERT_TRUE(table.append(text, R"({"text":"b","id":true})"));
   EXPECT_EQ(text, "true,b,,\r\n");
-  EXPECT_EQ(table.append(text, R"({"other":1})").error().message, "the table has no column \"other\": its header is id,text,more,none");
+  EXPECT_EQ(table.append(text, R"({"other":1})").error().message,
+            "the file has no column \"other\": its header is id,text,more,none (list all columns of a new file with ?columns=)");
   for (const auto* wrong : {"[1]", "{", "3", R"({"id":1} 2)", R"({"id":01})", R"({"id":[1,]})"}) EXPECT_FALSE(table.append(text, wrong)) << wrong;
 }
 

@@ -143,9 +143,10 @@ void BatchSender::warn_of_known_ids() {
   };
   warned_of_known_ids_ = std::ranges::all_of(outgoing_.records(), may_reuse_id);
   if (warned_of_known_ids_)
-    cursor_.environment().log.warning(
-        "a destination already had the id of a new message, and has kept what it had: if their payloads may differ, use unique ids or raise queue.keep_ids",
-        {{"destination", cursor_.destination()->identity.label}});
+    cursor_.environment()
+        .log
+        .warning("a destination already had the id of a new message, which was skipped: if their payloads may differ, use unique ids or raise queue.keep_ids",
+                 {{"destination", cursor_.destination()->identity.label}});
 }
 
 void BatchSender::handle_failure(core::Error error) {

@@ -230,6 +230,7 @@ def test_a_lost_slot_stops_the_source_until_it_is_restarted(shop, tmp_path):
     assert len(drain(tmp_path, url, "--peek")) == 1 and shop.slots() == []
     drain(tmp_path, url)
     assert len(drain(tmp_path, url, "--restart")) == 1
+    assert "taking over the existing replication slot" in run_copy(tmp_path, url, "-", "--drain", "--restart").said
     [slot] = shop.slots()
     eventually(lambda: "inactive" in command(tmp_path, "slots", "list", url)[1], "the slot is free")
     shop.sql("INSERT INTO orders VALUES (2)")

@@ -111,3 +111,16 @@ def test_a_backup_that_is_copied_into_place_begins_a_new_epoch(saved, tmp_path):
     saved.restart()
     assert epoch_of(database) != epoch
     assert saved.log().count("copied into place") == 1
+
+
+@pytest.mark.parametrize("has_server", [False, True])
+def test_a_backup_names_the_copies_that_it_omits(serve, tmp_path, has_server):  # noqa: F811
+    folder = serve("").data_dir if has_server else tmp_path / "own"
+    assert "not included" not in run_cli("backup", tmp_path / "first.db", "--data-dir", folder).stderr
+    (tmp_path / "in").write_text("one\n")
+    assert run_cli("copy", tmp_path / "in", "-", "--data-dir", folder).stdout == "one\n"
+    assert f"save the folder {folder}/copies" in run_cli("backup", tmp_path / "second.db", "--data-dir", folder).stderr
+
+    shutil.copytree(folder / "copies", tmp_path / "new/copies")
+    append(tmp_path / "in", ["two"])
+    assert run_cli("copy", tmp_path / "in", "-", "--data-dir", tmp_path / "new").stdout == "two\n"

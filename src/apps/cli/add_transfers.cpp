@@ -21,7 +21,7 @@ void add_backups(Commands& commands) {
     commands.add_data_dir(command);
     return command;
   };
-  add("backup", "Back up the data folder to one file, even while it is in use", [&file](const Settings& settings) { return backup_data(settings, file); });
+  add("backup", "Back up a server's data to one file, even while it is in use", [&file](const Settings& settings) { return backup_data(settings, file); });
   add("restore", "Create a data folder from a backup", [&file, &queued](const Settings& settings) { return restore_data(settings, file, queued); })
       .add_option("--queued", queued, "What to do with queued messages, which may have been delivered since: keep them queued, or park them as dead letters")
       ->check(CLI::IsMember({"keep", "park"}));

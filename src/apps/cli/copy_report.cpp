@@ -162,7 +162,7 @@ void CopyReport::advise(const Copied& copied) {
     for (const auto& reason : copied.reasons) notice(reason);
   }
   if (copied.end == Copied::End::source_failed && !failures_.contains(copied.failure)) notice("flexiconnect: " + copied.failure);
-  if (copied.skipped > 0) notice("a destination already had the id of " + counted(copied.skipped, "message") + ", and has kept what it had");
+  if (copied.skipped > 0) notice("skipped " + counted(copied.skipped, "message") + ", because a destination already had the same id");
   if (copied.escaped_cells > 0) notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add ?escape_formulas=no)");
   if (copied.folder.empty()) return;
   if (copied.failed > 0 && request_.is_mirror)  // sending them again would overwrite later changes

@@ -12,6 +12,7 @@
 #include "apps/cli/client_commands.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/progress.hpp"
+#include "apps/copy/saved_copies.hpp"
 
 namespace flexi::apps::cli {
 
@@ -59,6 +60,8 @@ void tell_the_rest(const Settings& settings) {
   });
   if (settings.has_shared_journal()) std::cerr << "not included: the journal of flows, which is in PostgreSQL (use pg_dump)\n";
   if (settings.has_rabbitmq()) std::cerr << "not included: messages in RabbitMQ or its spool (let them drain first)\n";
+  if (!list_saved_copies(settings.data_dir).empty())
+    std::cerr << "not included: the positions and waiting messages of `copy` and `mirror` (stop them, and save the folder " << settings.data_dir << "/copies)\n";
 }
 
 std::string counted(const Waiting& waiting) {
@@ -104,8 +107,9 @@ int backup_data(const Settings& settings, const std::string& file) {
     return code;
   }
   std::cout << "saved to " << file << std::endl;
-  if (!(settings.elsewhere() & (stores::kUsers | stores::kLogs)) && !settings.has_rabbitmq() && !settings.has_shared_journal()) return exit_ok;
-  if (auto parts = parts_of_backup(file)) std::cerr << "included: " << in_words(held(settings, parts.value())) << "\n";
+  if ((settings.elsewhere() & (stores::kUsers | stores::kLogs)) || settings.has_rabbitmq() || settings.has_shared_journal()) {
+    if (auto parts = parts_of_backup(file)) std::cerr << "included: " << in_words(held(settings, parts.value())) << "\n";
+  }
   tell_the_rest(settings);
   return exit_ok;
 }

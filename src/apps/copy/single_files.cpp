@@ -24,7 +24,7 @@ core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, cons
     if (!file && connectors::file::status_of(staging_path))
       return core::invalid_argument("an earlier run has collected rows for one Parquet or Avro file: finish it with its former address, or add --restart");
     if (file && (addresses.follows || !addresses.is_finite))
-      observer.notice(file->name() + " is written when the copy ends, also by Ctrl-C; a folder gets files meanwhile");
+      observer.notice(file->name() + " is written when the copy ends or you press Ctrl-C; to get files sooner, name a folder instead");
   }
   return opened;
 }

@@ -71,8 +71,8 @@ Result<std::string> TriggerPolicy::probe(pg::BlockingConnection& connection) con
                                             "WHERE current_setting('session_replication_role') <> 'replica'",
                                             {}, kPolicyTimeout));
   if (role.size() == 0) return std::string();
-  return "but the mirror's role cannot write tables that have foreign keys or triggers, so it creates no foreign keys. On the destination, have a superuser "
-         "run: " +
+  return "but the mirror's role cannot write tables that have foreign keys or triggers, and so copies no foreign keys from PostgreSQL. If you need "
+         "either, have a superuser run on the destination: " +
          replica_role_grant(std::string(role.text(0, 0)), role.integer(0, 1) != 0);
 }
 

@@ -258,6 +258,9 @@ class ChangeSource final : public core::Source {
     if (!has_slot)
       capture.intake.report_notice("creating the replication slot " + position.slot +
                                    ", once open transactions have ended. It retains WAL whenever this source is not running: see `flexiconnect slots --help`");
+    else if (position.lsn == 0 && options_.slot.empty())
+      capture.intake.report_notice("taking over the existing replication slot " + position.slot +
+                                   ". If another installation reads it, that one will need a reset: give each its own slot with ?slot=");
     const auto* options = !has_slot && capture.catalog.major_version() >= 17 ? "(SNAPSHOT 'export', FAILOVER true)" : "EXPORT_SNAPSHOT";
     auto created = replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
     if (!created) return with_server_words(std::move(created).error());
