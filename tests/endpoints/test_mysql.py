@@ -257,7 +257,8 @@ def test_mistakes_are_named(db, tmp_path):
     }
     actions = f'[actions.a]\nfrom = {json.dumps(list(sources))}\nto = ["-"]\n[actions.b]\nto = {json.dumps(list(destinations))}\n'
     (tmp_path / "flexiconnect.toml").write_text(actions)
-    done = run(tmp_path, "check-config", "--connect", status=3)
+    # Each connection would parse all system certificates, which takes most of the command's time limit on a busy machine.
+    done = run(tmp_path, "check-config", "--connect", status=3, SSL_CERT_FILE="/dev/null")
     assert [text for text in (sources | destinations).values() if text not in done.stdout + done.stderr] == [], done.stdout + done.stderr
 
 

@@ -40,7 +40,8 @@ SchemaFields& SchemaFields::add(std::string_view name, std::string_view type, bo
 Envelope::Envelope(std::string_view connector, std::string_view database, std::string_view schema, std::string_view table)
     : is_document_(connector == "mongodb") {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-  for (const char c : std::string(database).append(".").append(schema).append(".").append(table))
+  const std::string name = std::string(database).append(".").append(schema).append(".").append(table);
+  for (const char c : name)
     if (const bool continues_character = (c & 0xc0) == 0x80; !continues_character) topic_ += kAllowed.find(c) == kAllowed.npos ? '_' : c;
   runtime::JsonWriter json;
   json.begin_object().field("version", kOwnVersion).field("connector", connector).field("name", database).field("db", database);
