@@ -66,6 +66,37 @@ def test_a_connector_keeps_order_through_an_outage(start, interruption):
     expect_lines(end_outage(server), numbered(0, 1000))
 
 
+def restart_behind_a_consumer(server, channel):
+    """To RabbitMQ, a listener whose host has failed is a consumer that holds messages and does nothing."""
+    begin_outage(server, 1000)
+    until(lambda: depth(channel) == 800, "all are queued")
+    server.kill()
+    until(lambda: depth(channel) == 1000, "the held messages are back")
+    channel.basic_qos(prefetch_count=200)
+    channel.basic_consume(QUEUE, lambda *_: None)
+    until(lambda: depth(channel) == 800, "the other consumer holds the oldest")
+    out = end_outage(server)
+    server.start()
+    return out
+
+
+def test_a_listener_does_not_overtake_its_dead_predecessor(start, vhost):
+    server = start(COPY)
+    with Gate(("127.0.0.1", vhost.port)) as network:
+        predecessor = pika.BlockingConnection(pika.URLParameters(vhost.url_through(network))).channel()
+        out = restart_behind_a_consumer(server, predecessor)
+        until(lambda: lines(out) or logged(server, "waiting for the previous consumer"), "it has found the queue")
+        until(lambda: server.http.get("/readyz").is_success, "it is ready meanwhile")
+    expect_lines(out, numbered(0, 1000))
+
+
+def test_a_listener_joins_a_consumer_that_stays(start, channel):
+    server = start(COPY, FLEXI_AMQP_HEARTBEAT="2s")
+    out = restart_behind_a_consumer(server, channel)
+    until(lambda: len(lines(out)) >= 800, "the others are delivered")
+    assert logged(server, "its order is not kept") == 1
+
+
 def test_lost_connections_during_an_outage_do_not_exhaust_the_delivery_limit(start, gate):
     server = start(COPY, FLEXI_AMQP_DELIVERY_LIMIT="3")
     begin_outage(server, 500)

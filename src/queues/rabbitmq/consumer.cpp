@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "queues/rabbitmq/consumer.hpp"
 
+#include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/redirect_error.hpp>
@@ -66,6 +67,7 @@ core::awaitable<Result<void>> Consumer::consume(Connection& connection, const Pr
     if (lane->sequencer && lane->sequencer->stalled() && (lane->work.order == Order::total || lane->returning)) {
       refused_.erase(lane->work.queue);
       lane->suspended = true;
+      lane->waits_until.reset();
       continue;
     }
     FLEXI_CO_TRY(co_await consume(connection, *lane));
@@ -83,12 +85,46 @@ core::awaitable<Result<void>> Consumer::consume(Connection& connection, Lane& la
     auto set = co_await connection.call(lane.channel, AMQP_BASIC_QOS_METHOD, &qos);
     if (!set) co_return set.error();
   }
+  Result<MethodReply> reply = MethodReply{};
+  if (lane.sequencer) {
+    amqp_queue_declare_t declare{.queue = bytes_of(queue), .passive = 1, .arguments = amqp_empty_table};
+    reply = co_await connection.call(lane.channel, AMQP_QUEUE_DECLARE_METHOD, &declare);
+    if (reply && waits_for_predecessor(lane, reply.value().consumers)) {
+      lane.state = Lane::State::off;
+      refused_.erase(queue);
+      co_return core::ok();
+    }
+  }
   amqp_basic_consume_t m{0, bytes_of(queue), bytes_of(queue), 0, 0, 0, 0, amqp_empty_table};
-  auto reply = co_await connection.call(lane.channel, AMQP_BASIC_CONSUME_METHOD, &m);
+  if (reply && !reply.value().refused()) reply = co_await connection.call(lane.channel, AMQP_BASIC_CONSUME_METHOD, &m);
   if (!reply) co_return reply.error();
   lane.state = reply.value().refused() ? Lane::State::off : Lane::State::on;
   if (reply.value().refused()) refused_[queue] = "queue " + queue + " can't be consumed: " + reply.value().text + ". It will be retried; other queues are not affected";
   else refused_.erase(queue), rescue_.consumed(lane.work);
+  co_return core::ok();
+}
+
+/// The consumer of a dead connection holds the oldest messages until RabbitMQ notices. One that stays longer is another listener.
+bool Consumer::waits_for_predecessor(Lane& lane, std::uint32_t consumers) {
+  if (consumers > 0 && !lane.waits_until) {
+    lane.waits_until = Clock::now() + shared_->detection_time();
+    shared_->log.info("waiting for the previous consumer to leave", {{"queue", lane.work.queue}});
+  }
+  if (consumers > 0 && Clock::now() < *lane.waits_until) return true;
+  if (consumers > 0) shared_->log.warning("the queue has several consumers, so its order is not kept", {{"queue", lane.work.queue}});
+  lane.waits_until.reset();
+  return false;
+}
+
+bool Consumer::needs_polling() const {
+  return !stopping_ && std::ranges::any_of(lanes_, [](auto& lane) { return lane->waits_until.has_value(); });
+}
+
+core::awaitable<Result<void>> Consumer::poll(Connection& connection) {
+  for (auto& lane : lanes_) {
+    if (!lane->waits_until || stopping_) continue;
+    FLEXI_CO_TRY(co_await consume(connection, *lane));
+  }
   co_return core::ok();
 }
 
@@ -103,7 +139,10 @@ void Consumer::on_down(const core::Error&, bool) {
   consuming_ = false;
   connection_ = nullptr;
   refused_.clear();
-  for (auto& lane : lanes_) lose(*lane);
+  for (auto& lane : lanes_) {
+    lane->waits_until.reset();
+    lose(*lane);
+  }
 }
 
 core::awaitable<void> Consumer::on_problems(const Problems& problems) {

@@ -86,6 +86,7 @@ class Consumer final : public core::Server, public RecoveryListener {
     Sequencer* sequencer = nullptr;  ///< null: the queue keeps no order
     bool suspended = false;          ///< not resubscribed until its destination is back
     enum class State { off, asking, on } state = State::off;
+    std::optional<core::CallContext::Clock::time_point> waits_until;  ///< for another consumer to go
     std::string trouble;  ///< why its messages can't be put aside; empty: they can
     bool returning = false;  ///< messages came again so often that RabbitMQ may soon take them for poison
 
@@ -97,6 +98,8 @@ class Consumer final : public core::Server, public RecoveryListener {
   void on_down(const core::Error& why, bool was_up) override;
   core::awaitable<void> on_problems(const Problems& problems) override;
   Problems own_problems() const override { return refused_; }
+  bool needs_polling() const override;
+  core::awaitable<core::Result<void>> poll(Connection& connection) override;
 
   void take(Lane& lane, Delivery delivery);
   void resume(Lane& lane, Runs::Handle run, Message message);
@@ -107,6 +110,7 @@ class Consumer final : public core::Server, public RecoveryListener {
   void subscribe_again(Lane& lane, const std::string& why);
   core::awaitable<core::Result<void>> consume(Connection& connection, const Problems& problems);
   core::awaitable<core::Result<void>> consume(Connection& connection, Lane& lane);
+  bool waits_for_predecessor(Lane& lane, std::uint32_t consumers);
   core::awaitable<void> cancel_consumers();
   void settle(Taken taken, core::Result<core::Reply> result);
   void fail(Taken taken, core::Error error);

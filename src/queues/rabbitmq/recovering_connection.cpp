@@ -14,6 +14,7 @@ using Clock = core::CallContext::Clock;
 namespace {
 constexpr auto kLong = std::chrono::milliseconds(std::chrono::hours(24));
 constexpr auto kDeclarePause = std::chrono::seconds(1);
+constexpr auto kPollPause = std::chrono::milliseconds(250);
 }
 
 void Health::report(const std::string& part, std::string why, const std::string& detail) {
@@ -122,7 +123,14 @@ core::awaitable<void> RecoveringConnection::keep(Connection& connection) {
   while (!connection.over() && !stopping_) {
     const auto soonest = std::chrono::ceil<std::chrono::milliseconds>(declared_at_ + kDeclarePause - Clock::now());
     const bool trouble = !problems_.empty() || !user_.own_problems().empty();
-    co_await connection.wait_over(again_ ? std::max(soonest, std::chrono::milliseconds(0)) : trouble ? shared_.options.recheck : kLong);
+    const auto timeout = again_ ? std::max(soonest, std::chrono::milliseconds(0)) : trouble ? shared_.options.recheck : kLong;
+    const bool polls = user_.needs_polling();
+    co_await connection.wait_over(polls ? std::min(timeout, kPollPause) : timeout);
+    if (polls && !connection.over() && !stopping_) {
+      if (const auto polled = co_await user_.poll(connection); !polled) connection.fail(polled.error());
+      else report();
+      if (!again_ && Clock::now() < declared_at_ + shared_.options.recheck) continue;
+    }
     if (connection.over() || stopping_ || !(again_ || trouble)) continue;
     if (again_ && Clock::now() < declared_at_ + kDeclarePause) continue;
     again_ = false;

@@ -46,6 +46,8 @@ struct Shared {
   mutable std::set<Connection*> visits{};  ///< for a look at the queues from outside; on the executor of those who look
 
   void end_visits() const;
+  /// How long RabbitMQ may take to notice that a connection is gone.
+  std::chrono::milliseconds detection_time() const { return 3 * options.heartbeat + std::chrono::seconds(2); }
 };
 
 /// Who works over a connection that is made again and again. Told on its executor.
@@ -62,6 +64,9 @@ class RecoveryListener {
   virtual core::awaitable<void> on_problems(const Problems&) { co_return; }
   /// What it met itself: told with the others, and looked at again (on_problems) as often.
   virtual Problems own_problems() const { return {}; }
+  /// While this holds, poll() is called several times a second.
+  virtual bool needs_polling() const { return false; }
+  virtual core::awaitable<core::Result<void>> poll(Connection&) { co_return core::ok(); }
 };
 
 /// Keeps one connection to RabbitMQ: connects, declares, and connects again with growing, jittered pauses.

@@ -106,7 +106,7 @@ void Rescue::consumed(const WorkQueue& work) {
 /// RabbitMQ buries when it notices that the connection is gone, which takes it up to three heartbeats.
 core::awaitable<void> Rescue::run() {
   co_await asio::this_coro::throw_if_cancelled(false);
-  const auto late = 3 * shared_.options.heartbeat + std::chrono::seconds(2);
+  const auto late = shared_.detection_time();
   while (!stopping_ && !breaks_.empty()) {
     pause_.expires_after(kRescueBackoff.delay(++scans_));
     boost::system::error_code moved;
