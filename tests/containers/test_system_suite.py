@@ -59,7 +59,7 @@ def test_every_action_over_every_transport(callers, way_in, report):
 
 
 def test_the_system_suite_passes_through_the_proxy(described, report):
-    binary = os.environ.get("FLEXI_TEST_BINARY", ROOT / "build/release/flexiconnect")
+    binary = os.environ.get("FLEXI_BINARY", ROOT / "build/release/flexiconnect")
     # Last what deletes users, and what leaves a large collection, which FerretDB reads whole for each look.
     last = ["test_openapi.py", "test_bad_input.py"]
     files = sorted(SYSTEM.glob("test_*.py"), key=lambda file: (last.index(file.name) + 1 if file.name in last else 0, file))
