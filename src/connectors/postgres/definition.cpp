@@ -23,6 +23,7 @@ SELECT attname::text, type::bigint, is_array, attnotnull,
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::oid AND attnum = number JOIN pg_type own ON own.oid = atttypid
 WHERE t.typtype <> 'd' AND t.typoutput <> 'array_out'::regproc ORDER BY attnum)";
 
+// Without MATERIALIZED, the last condition is pushed down and prints the definitions of other tables, which waits for their locks.
 const std::string kSelectDefinedObjects =
     R"(
 WITH RECURSIVE columns AS (
@@ -39,7 +40,7 @@ needed(class, object) AS (
     SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1::oid UNION SELECT 'pg_class'::regclass::oid, indexrelid FROM pg_index WHERE indrelid = $1::oid)),
 extensions AS (SELECT DISTINCT extname, extnamespace FROM needed JOIN pg_depend ON (classid, objid, deptype) = (class, object, 'e') JOIN pg_extension e ON e.oid = refobjid),
 partitions AS (SELECT c.oid, relnamespace, relpartbound, parentrelid, level FROM pg_partition_tree($1::oid) JOIN pg_class c ON c.oid = relid WHERE level > 0),
-objects(place, kind, name, definition) AS (
+objects(place, kind, name, definition) AS MATERIALIZED (
   SELECT 0, 'id', '', $1::oid::text UNION ALL
   SELECT 1, 'schema', n::regnamespace::text, 'CREATE SCHEMA ' || n::regnamespace
   FROM (SELECT typnamespace FROM types UNION SELECT extnamespace FROM extensions UNION SELECT relnamespace FROM partitions) s(n) UNION ALL

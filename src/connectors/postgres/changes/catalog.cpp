@@ -74,10 +74,13 @@ constexpr const char* kSelectPublishedTables = R"(
 SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate, to_regclass(format('%I.%I', coalesce(schemaname, '?'), coalesce(tablename, '?')))::oid::bigint
 FROM pg_publication LEFT JOIN pg_publication_tables USING (pubname) WHERE pubname = $1::text)";
 
-// Before version 15 there are no such columns.
+// pg_publication_tables would wait for every published table while the caller has one locked, and so deadlock with a migration.
+// The server ignores the restrictions of a table whose whole schema is published.
 constexpr const char* kSelectRestrictions = R"(
-SELECT to_jsonb(p) ->> 'rowfilter', jsonb_array_elements_text(to_jsonb(p) -> 'attnames') FROM pg_publication_tables p
-WHERE pubname = $1::text AND schemaname = $2::text AND tablename = $3::text)";
+SELECT pg_get_expr(prqual, prrelid), attname::text
+FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c ON c.oid = prrelid
+JOIN pg_attribute ON attrelid = prrelid AND attnum > 0 AND (prattrs IS NULL OR attnum = ANY(prattrs))
+WHERE pubname = $1::text AND prrelid = $2::oid AND NOT EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = relnamespace))";
 
 std::string identity_problem(const std::string& table, std::string_view virtual_column, std::string_view statements) {
   const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
@@ -261,7 +264,8 @@ Result<std::optional<std::set<std::uint32_t>>> Catalog::published_tables(const s
 }
 
 Result<void> Catalog::restrict(CapturedTable& table, const std::string& publication) {
-  FLEXI_TRY(const auto rows, ask(kSelectRestrictions, {pg::text(publication), pg::text(table.schema), pg::text(table.name)}));
+  if (major_version_ < 15) return core::ok();
+  FLEXI_TRY(const auto rows, ask(kSelectRestrictions, {pg::text(publication), pg::number(table.oid)}));
   if (rows.size() == 0) return core::ok();
   table.row_filter = rows.text(0, 0);
   std::set<std::string_view> published;

@@ -220,10 +220,13 @@ class ChangeSource final : public core::Source {
       all.append(all.empty() ? "" : ", ").append(table.only());
       if (!published || !published->contains(table.oid)) missing.append(missing.empty() ? "" : ", ").append(table.only());
     }
-    if (missing.empty() && (!is_own || published->size() == tables.size())) return std::string();
+    // SET TABLE locks every table, which could deadlock with a migration, so it is used only to remove some.
+    const auto is_published = [&published](const CapturedTable& table) { return published->contains(table.oid); };
+    const bool has_surplus = is_own && published && std::ranges::count_if(tables, is_published) != std::ssize(*published);
+    if (missing.empty() && !has_surplus) return std::string();
     const std::string generated = catalog.major_version() >= 18 ? ", publish_generated_columns = stored" : "";
     auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true" + generated + ")"
-                          : "ALTER PUBLICATION " + quoted_name(name) + (is_own ? " SET TABLE " + all : " ADD TABLE " + missing);
+                          : "ALTER PUBLICATION " + quoted_name(name) + (has_surplus ? " SET TABLE " + all : " ADD TABLE " + missing);
     FLEXI_TRY(const auto prerequisite, generated_columns_statement(catalog, name, tables));
     if (!is_own && !prerequisite.empty()) sql = prerequisite + "; " + sql;
     if (!is_own)

@@ -37,7 +37,7 @@ Result<tables::Schema> read_published_definition(Capture& capture, const Capture
   definition.table = table.name;
   FLEXI_TRY(definition.key, catalog.key_of(table.oid));
 
-  CapturedTable published{.schema = table.schema, .name = table.name};
+  CapturedTable published{.oid = table.oid, .schema = table.schema, .name = table.name};
   for (const auto& column : definition.columns)
     if (column.generated.empty()) published.columns.push_back({.name = column.name});
   const auto count = published.columns.size();
@@ -92,8 +92,10 @@ Result<void> MigrationWatch::check() {
   }
   if (reading_ || must_restart_ || !capture_.intake.needs_control_events()) return core::ok();
 
-  FLEXI_TRY(catalog.run("BEGIN; SET LOCAL search_path = ''"));
+  // Waiting for one sequence while others are locked could deadlock with a migration, so the next check tries again.
+  FLEXI_TRY(catalog.run("BEGIN; SET LOCAL search_path = ''; SET LOCAL lock_timeout = '250ms'"));
   auto sequences = read_sequences(capture_);
+  if (!sequences && catalog.connection().state() == "55P03") return catalog.run("ROLLBACK");
   if (!sequences) return restart_if_missing(std::move(sequences).error());
   FLEXI_TRY(catalog.run("ROLLBACK"));
   FLEXI_TRY(reading.lsn, read_wal_end(capture_, !has_settled_ || !reading.alterations.empty()));
