@@ -174,3 +174,21 @@ def test_without_create_a_migration_that_sends_no_events_is_reported(mirror):
     ran = run_copy(*arguments)
     assert not ran.stdout
     assert "may have rewritten it" in str(ran.stderr)
+
+
+@pytest.mark.parametrize("is_published_later", [False, True])
+def test_a_detached_partition_follows_its_own_definition(mirror, is_published_later):
+    mirror.source.sql(f"""{TABLE} PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (10); {ROWS};
+        ALTER TABLE t ADD CONSTRAINT positive CHECK (n > 0), ALTER n SET DEFAULT 1; CREATE INDEX ON t (n);
+        CREATE PUBLICATION own FOR TABLE t WITH (publish_via_partition_root = true)""")
+    mirror.source_url += "?publication=own"
+    mirror.sync()
+    mirror.target.sql("CREATE INDEX mine ON low (n, id)")
+    mirror.source.sql("""ALTER TABLE t DETACH PARTITION low; DROP INDEX low_n_idx;
+        ALTER TABLE low ALTER n TYPE bigint, ALTER n SET NOT NULL, ALTER n SET DEFAULT 2, ADD UNIQUE (n), DROP CONSTRAINT positive""")
+    if is_published_later:
+        mirror.drain()
+    mirror.source.sql("ALTER PUBLICATION own ADD TABLE low")
+    mirror.sync()
+    mirror.target.sql("DROP INDEX mine")
+    assert not mirror.differences("rules")

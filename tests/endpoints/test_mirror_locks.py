@@ -58,3 +58,20 @@ def test_publishing_a_new_table_locks_no_other(mirror):
     mirror.source.sql("CREATE TABLE d (id int PRIMARY KEY); INSERT INTO d VALUES (1)")
     with transaction(mirror.source, "LOCK c IN SHARE MODE"), mirror.running():
         eventually(lambda: mirror.source.sql("SELECT 1 FROM pg_publication_tables WHERE tablename = 'd'"), "it is published")
+
+
+def test_an_enum_value_is_renamed_during_the_snapshot_of_its_table(mirror):
+    """RENAME VALUE takes no lock on the table, and later rows of the snapshot are printed with the new label."""
+    mirror.source.sql("""
+        CREATE TYPE mood AS ENUM ('low', 'so so', 'high'); CREATE TABLE t (id int PRIMARY KEY, one mood, many mood[], pad text);
+        INSERT INTO t SELECT n, 'low', '[0:1]={low,NULL}', repeat('x', 10000) FROM generate_series(1, 3000) n;
+        INSERT INTO t VALUES (3001, 'so so', '{{high},{"so so"}}'); DROP TABLE a, b, c""")
+    mirror.load_schema()
+    is_sending = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'ClientWrite' AND datname = current_database()"
+    with transaction(mirror.target, "LOCK t IN SHARE MODE") as brake, mirror.running("--drain", FLEXI_QUEUE_MAX_MESSAGES=200) as running:
+        eventually(lambda: mirror.source.sql(is_sending), "the snapshot has begun")
+        mirror.source.sql("ALTER TYPE mood RENAME VALUE 'so so' TO 'fair'")
+        brake.connection.rollback()
+        assert running.wait(60) == 0, running.said()
+    assert not mirror.differences()
+    assert mirror.target.sql("SELECT 'fair'::mood BETWEEN 'low' AND 'high'") == [(True,)]

@@ -9,7 +9,8 @@ target_sources(flexi_connector_postgres PRIVATE column_types.cpp rows/column_pla
   rows/single_read.cpp rows/table_builder.cpp rows/time_cursor.cpp)
 target_sources(flexi_connector_postgres PRIVATE definition.cpp pending_changes.cpp
   changes/capture.cpp changes/migration_watch.cpp changes/sequences.cpp changes/table_choice.cpp changes/table_state.cpp
-  migrations/ddl_session.cpp migrations/migrator.cpp migrations/table_migration.cpp migrations/table_objects.cpp migrations/table_registry.cpp)
+  migrations/ddl_session.cpp migrations/detach_partition.cpp migrations/migrator.cpp
+  migrations/table_migration.cpp migrations/table_objects.cpp migrations/table_registry.cpp)
 target_sources(flexi_connector_postgres PRIVATE changes/debezium_table.cpp changes/debezium_type.cpp)
 flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)

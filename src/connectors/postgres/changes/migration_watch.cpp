@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/changes/migration_watch.hpp"
 
+#include <algorithm>
+
 #include "connectors/postgres/changes/sequences.hpp"
 #include "connectors/postgres/definition.hpp"
 
@@ -24,6 +26,18 @@ Result<Lsn> read_wal_end(Capture& capture, bool awaits_commits) {
 }
 
 }  // namespace
+
+bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels) {
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const auto known = labels.find(layout.fields[i].column.type);
+    if (known == labels.end() || row[i].kind != TupleCell::Kind::text) continue;
+    const auto is_known = [&known](std::string_view label) { return known->second.contains(label); };
+    // An array of arrays is a string, like a label.
+    if (layout.fields[i].type.is_array ? !std::ranges::all_of(array_elements(row[i].text), is_known) : !is_known(row[i].text) && !row[i].text.starts_with('{'))
+      return false;
+  }
+  return true;
+}
 
 Result<tables::Schema> read_published_definition(Capture& capture, const CapturedTable& table) {
   auto& catalog = capture.catalog;

@@ -15,6 +15,9 @@
 
 namespace flexi::connectors::postgres {
 
+/// @param labels from TableState::labels()
+bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels);
+
 /// Within a transaction that has a lock on the table.
 core::Result<tables::Schema> read_published_definition(Capture& capture, const CapturedTable& table);
 

@@ -21,11 +21,14 @@ std::string joined(const auto& items, auto text_of) {
 
 class TableSnapshot {
  public:
-  TableSnapshot(Capture& capture, const CapturedTable& table, Lsn lsn)
-      : capture_(capture), position_(capture.position), table_(table), writer_(capture.intake, position_),
+  TableSnapshot(Capture& capture, Catalog& current, const CapturedTable& table, Lsn lsn)
+      : capture_(capture), current_(current), position_(capture.position), table_(table), writer_(capture.intake, position_),
         event_{.lsn = lsn, .time = std::chrono::system_clock::now()}, key_list_(joined(table.key, pg::quoted_name)) {}
 
-  Result<void> read() {
+  /// @return false: the table has been altered, and the snapshot may not show its rows
+  Result<bool> read() {
+    FLEXI_TRY(const bool is_unaltered, lock_unaltered());
+    if (!is_unaltered) return false;
     FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key, capture_.events));
     const auto without_fingerprint = std::to_string(table_.oid) + " " + key_list_;  // as 0.2.0 stored it
     const auto previous = std::exchange(position_.partial_snapshot, without_fingerprint + " " + fingerprint());
@@ -43,18 +46,43 @@ class TableSnapshot {
     event_.after = &row_;
     auto copied = capture_.catalog.connection().copy_out(
         query(), [this](std::string_view line) { add_row(line); }, kSnapshotSilence);
-    if (capture_.intake.stopping()) return core::ok();
+    if (capture_.intake.stopping()) return true;
     if (!copied) return with_server_words(std::move(copied).error());
+    if (is_outdated_) {
+      position_.last_key.clear();
+      return false;
+    }
     position_.tables[table_.quoted()] = table_.oid;
     position_.versions[table_.quoted()] = table_.version;
     position_.partial_snapshot.clear();
     position_.last_key.clear();
     capture_.report_tables();
     capture_.intake.push(position_.str());
-    return core::ok();
+    return true;
   }
 
  private:
+  Result<bool> lock_unaltered() {
+    // Unlike LOCK TABLE, this needs only a column privilege.
+    auto locked = capture_.catalog.connection().run("SELECT FROM " + table_.only() + " LIMIT 0", kSnapshotSilence);
+    FLEXI_TRY(const auto fingerprint, current_.fingerprint(table_.oid));
+    FLEXI_TRY(const bool has_same_name, current_.have_same_names({&table_, 1}));
+    if (fingerprint != table_.fingerprint || !has_same_name) return false;
+    if (!locked) return with_server_words(std::move(locked).error());
+    if (!capture_.intake.needs_control_events()) return true;
+    FLEXI_TRY(const auto states, TableState::read(current_, {&table_, 1}, capture_.publication));
+    labels_ = states.at(table_.oid).labels(table_.version);
+    return states.at(table_.oid).version() == table_.version;
+  }
+
+  /// RENAME VALUE takes no lock on the table, and the server prints the new label even within an older snapshot.
+  bool has_renamed_label() {
+    if (labels_.empty() || has_known_labels(layout_, row_, labels_)) return false;
+    labels_.clear();
+    const auto states = TableState::read(current_, {&table_, 1}, capture_.publication);
+    return !states || states.value().at(table_.oid).version() != table_.version;
+  }
+
   std::string fingerprint() const {
     const auto& version = table_.version;
     return table_.fingerprint + (capture_.intake.needs_control_events() ? std::to_string(version.attributes + version.rows + version.objects) : "");
@@ -90,8 +118,10 @@ class TableSnapshot {
   }
 
   void add_row(std::string_view line) {
-    if (capture_.intake.stopping()) return;
+    if (is_outdated_ || capture_.intake.stopping()) return;
     split_copy_line(line, row_, buffer_);
+    is_outdated_ = has_renamed_label();
+    if (is_outdated_) return;
     ++copied_rows_;
     if (writer_.add(layout_, event_)) return;
     capture_.report_tables();
@@ -103,29 +133,19 @@ class TableSnapshot {
   }
 
   Capture& capture_;
+  Catalog& current_;  ///< outside the snapshot
   ChangePosition& position_;
   const CapturedTable& table_;
   EventWriter writer_;
   RowEvent event_;
   const std::string key_list_;
   RowLayout layout_;
+  std::map<std::uint32_t, TableState::Labels> labels_;
+  bool is_outdated_ = false;
   Tuple row_;
   std::string buffer_;
   std::uint64_t& copied_rows_ = capture_.progress[table_.oid].copied_rows;
 };
-
-/// @return false: the table has been altered, and the snapshot may not show its rows
-Result<bool> lock_unaltered(Capture& capture, Catalog& current, const CapturedTable& table) {
-  // Unlike LOCK TABLE, this needs only a column privilege.
-  auto locked = capture.catalog.connection().run("SELECT FROM " + table.only() + " LIMIT 0", kSnapshotSilence);
-  FLEXI_TRY(const auto fingerprint, current.fingerprint(table.oid));
-  FLEXI_TRY(const bool has_same_name, current.have_same_names({&table, 1}));
-  if (fingerprint != table.fingerprint || !has_same_name) return false;
-  if (!locked) return with_server_words(std::move(locked).error());
-  if (!capture.intake.needs_control_events()) return true;
-  FLEXI_TRY(const auto states, TableState::read(current, {&table, 1}, capture.publication));
-  return states.at(table.oid).version() == table.version;
-}
 
 }  // namespace
 
@@ -137,13 +157,12 @@ Result<void> read_snapshots(Capture& capture, Catalog& current, const std::strin
   FLEXI_TRY(capture.catalog.ask("SAVEPOINT unlocked"));
   for (const auto& table : capture.tables) {
     if (capture.has_snapshot_of(table)) continue;
-    FLEXI_TRY(const bool is_unaltered, lock_unaltered(capture, current, table));
+    FLEXI_TRY(const bool is_unaltered, TableSnapshot(capture, current, table, lsn).read());
     if (!is_unaltered) {
       capture.intake.report_notice(table.quoted() + " was altered after the snapshot began, and needs a newer one");
       capture.intake.push(capture.position.str());
       break;
     }
-    FLEXI_TRY(TableSnapshot(capture, table, lsn).read());
     if (capture.intake.stopping()) return core::ok();
     // A migration that waits for the lock would block the application's queries behind it.
     FLEXI_TRY(capture.catalog.ask("ROLLBACK TO unlocked"));

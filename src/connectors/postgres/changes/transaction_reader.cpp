@@ -23,18 +23,6 @@ bool has_other_key(const RowLayout& layout, const Tuple& before, const Tuple& af
   return false;
 }
 
-bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels) {
-  for (std::size_t i = 0; i < row.size(); ++i) {
-    const auto known = labels.find(layout.fields[i].column.type);
-    if (known == labels.end() || row[i].kind != TupleCell::Kind::text) continue;
-    const auto is_known = [&known](std::string_view label) { return known->second.contains(label); };
-    // An array of arrays is a string, like a label.
-    if (layout.fields[i].type.is_array ? !std::ranges::all_of(array_elements(row[i].text), is_known) : !is_known(row[i].text) && !row[i].text.starts_with('{'))
-      return false;
-  }
-  return true;
-}
-
 }  // namespace
 
 Result<void> TransactionReader::read(StreamMessage& message) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/column_types.hpp"
+#include "connectors/postgres/migrations/detach_partition.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::postgres {
@@ -107,13 +108,13 @@ Result<void> Migrator::follow_rename(MirroredTable& table, const Schema& wanted)
 }
 
 Result<void> Migrator::follow_detach(const std::string& name, const Schema& wanted) {
-  FLEXI_TRY(const bool is_partition, session_.is_true("relispartition FROM pg_class WHERE oid = $1::text::regclass", {pg::text(name)}));
+  FLEXI_TRY(const bool is_partition, session_.is_true("EXISTS (SELECT FROM pg_class WHERE oid = to_regclass($1::text) AND relispartition)", {pg::text(name)}));
   if (!is_partition || !context_.table.empty()) return core::ok();
   FLEXI_TRY(auto roots, registry_.select("is_owner AND to_regclass(name) = pg_partition_root($1::text::regclass)", {pg::text(name)}));
   if (roots.empty() || !is_own(roots.front(), wanted)) return core::ok();
   FLEXI_TRY(const bool clears, claim(roots.front(), roots.front().name));
   FLEXI_TRY(clears ? clear_table(session_, name) : core::ok());
-  return detach_partition(session_, name);
+  return detach_partition(session_, registry_, roots.front(), name, context_.action);
 }
 
 Result<void> Migrator::define(const ControlEvent& event) {
@@ -126,10 +127,14 @@ Result<void> Migrator::define(const ControlEvent& event) {
   context_.refused_statements.clear();
 
   MirroredTable table{.name = quoted_name(schema) + "." + quoted_name(name), .flow = tables::owner_name(context_.action, source)};
-  FLEXI_TRY(auto stored, registry_.select("name = $1::text AND flow = $2::text", {pg::text(table.name), pg::text(table.flow)}));
+  const auto select_stored = [&] { return registry_.select("name = $1::text AND flow = $2::text", {pg::text(table.name), pg::text(table.flow)}); };
+  FLEXI_TRY(auto stored, select_stored());
+  if (stored.empty()) {
+    FLEXI_TRY(follow_detach(table.name, wanted));
+    FLEXI_TRY(stored, select_stored());
+  }
   FLEXI_TRY(auto actual, session_.describe(table.name));
   if (actual && !stored.empty()) table = std::move(stored.front());
-  FLEXI_TRY(actual && stored.empty() ? follow_detach(table.name, wanted) : core::ok());
   if (!actual) {
     if (event.kind == ControlEvent::Kind::alter && !stored.empty())
       return core::unavailable(table.name + " was dropped or renamed on the mirror. Changes wait until it is back; --restart copies all tables again");
@@ -152,7 +157,7 @@ Result<void> Migrator::define(const ControlEvent& event) {
                                migration.scope());
     if (has_rows) session_.warnings.push_back(table.name + " is not cleared for its new snapshot, so it may keep rows that the source has deleted");
   }
-  FLEXI_TRY(actual ? migration.migrate(wanted, rows) : core::ok());
+  FLEXI_TRY(actual ? migration.migrate(wanted, rows, context_.action) : core::ok());
   // An index is built faster after the rows are there. Only PostgreSQL's snapshots have each key once.
   FLEXI_TRY(rows == Rows::cleared && source.engine == "postgresql" ? core::ok() : migration.create_key());
   table.is_settled = false;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "connectors/postgres/migrations/detach_partition.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -83,7 +85,7 @@ Result<void> TableMigration::adopt(const Schema& wanted) {
   return core::ok();
 }
 
-Result<void> TableMigration::migrate(const Schema& wanted, Rows rows) {
+Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::string_view action) {
   const auto& earlier = table_.definition;
   const auto* partition_key = find_object(actual_, "partition_key");
   const auto* id = find_object(wanted, "id");
@@ -101,7 +103,7 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows) {
   }));
   if (rows == Rows::cleared) {
     FLEXI_TRY(clear_table(session_, scope()));
-    FLEXI_TRY(detach_partitions(wanted));
+    FLEXI_TRY(detach_partitions(wanted, action));
   }
   for (const auto& column : earlier.columns) {
     if (wanted.find(column.name) || !actual_.find(column.name)) continue;
@@ -128,11 +130,6 @@ Result<void> clear_table(DdlSession& session, const std::string& scope) {
   // A foreign key rules out TRUNCATE even if it is not enforced.
   FLEXI_TRY(const auto refusal, session.attempt("TRUNCATE " + scope));
   return refusal.empty() ? core::ok() : session.run("DELETE FROM " + scope);
-}
-
-Result<void> detach_partition(DdlSession& session, const std::string& name) {
-  FLEXI_TRY(const auto parent, session.ask("SELECT inhparent::regclass::text FROM pg_inherits WHERE inhrelid = $1::text::regclass", {pg::text(name)}));
-  return session.run("ALTER TABLE " + std::string(parent.text(0, 0)) + " DETACH PARTITION " + name);
 }
 
 Result<bool> TableMigration::drop_objects(const std::function<bool(const ObjectKind&, const NativeObject&)>& is_dropped) {
@@ -244,10 +241,10 @@ Result<void> TableMigration::rename_table_aside(const std::string& name) {
   }
 }
 
-Result<void> TableMigration::detach_partitions(const Schema& wanted) {
+Result<void> TableMigration::detach_partitions(const Schema& wanted, std::string_view action) {
   for (const auto& object : table_.definition.objects) {
     if (object.kind != "partition" || has_object(wanted, object) || !find_object(actual_, object.kind, object.name)) continue;
-    FLEXI_TRY(detach_partition(session_, object.name));
+    FLEXI_TRY(detach_partition(session_, registry_, table_, object.name, action));
     FLEXI_TRY(refresh());
   }
   return core::ok();

@@ -12,7 +12,6 @@
 namespace flexi::connectors::postgres {
 
 core::Result<void> clear_table(DdlSession& session, const std::string& scope);
-core::Result<void> detach_partition(DdlSession& session, const std::string& name);
 
 /// Lifetime/threads: one transaction; the arguments of the constructor outlive it
 class TableMigration {
@@ -27,7 +26,7 @@ class TableMigration {
   core::Result<void> adopt(const tables::Schema& wanted);
   /// `current`: they stay valid. `cleared`: the table is to be emptied. `kept`: they stay, although the source's have changed.
   enum class Rows { current, cleared, kept };
-  core::Result<void> migrate(const tables::Schema& wanted, Rows rows);
+  core::Result<void> migrate(const tables::Schema& wanted, Rows rows, std::string_view action);
   /// Of the objects that came from the source. @return whether any was dropped
   core::Result<bool> drop_objects(const std::function<bool(const ObjectKind&, const tables::NativeObject&)>& is_dropped);
   /// Creates a unique index on the key, unless there is one.
@@ -45,7 +44,7 @@ class TableMigration {
   core::Result<void> rename_columns(const tables::Schema& wanted);
   core::Result<void> migrate_column(const tables::Column& column, Rows rows);
   core::Result<void> change_type(const tables::Column& column, const tables::Column& actual, Rows rows);
-  core::Result<void> detach_partitions(const tables::Schema& wanted);
+  core::Result<void> detach_partitions(const tables::Schema& wanted, std::string_view action);
   core::Result<void> create_partitions(const tables::Schema& wanted);
   core::Result<void> check_composites(const tables::Schema& wanted) const;
 
