@@ -82,7 +82,7 @@ class Engine:
     def environment(self):
         """Debian's own client comes first: it builds without plugins."""
         own = {name: value for name, value in os.environ.items() if not name.startswith(("DOCKER_", "COMPOSE_", "FLEXI_"))}
-        own |= {name: value for name, value in os.environ.items() if name.startswith("FLEXI_TEST_")}
+        own |= {name: value for name, value in os.environ.items() if name.startswith("FLEXI_TEST_") or name == "FLEXI_BINARY"}
         return own | {"DOCKER_HOST": self.host, "DOCKER_CONFIG": f"{self.folder}/config", "DOCKER_BUILDKIT": "1", "COMPOSE_DOCKER_CLI_BUILD": "1",
                       "PATH": f"/usr/bin:/usr/sbin:{os.environ['PATH']}", "FLEXI_TEST_ENGINE": str(self.folder)}
 

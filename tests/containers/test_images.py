@@ -87,8 +87,8 @@ def test_only_needed_libraries():
     owners = set()
     for path in linked:
         owners |= {line.split(":")[0] for line in inside_all(image)[path.rsplit("/", 1)[1]]}
-    # What comes by a dependency alone: openssl with the certificates, libcurl's and libldap's common files.
-    beside = {"ca-certificates", "tzdata", "openssl", "libldap-common", "libsasl2-modules-db", "krb5-locales"}
+    # What comes by a dependency alone: openssl with the certificates, libcurl's, libldap's and libmariadb's common files.
+    beside = {"ca-certificates", "tzdata", "openssl", "libldap-common", "libsasl2-modules-db", "krb5-locales", "mariadb-common", "mysql-common"}
     assert not added - owners - beside, f"without use: {added - owners - beside}"
 
 
