@@ -71,6 +71,17 @@ def test_a_collection_that_is_renamed_in_the_mirror_is_not_started_again(databas
     databases.sync()
 
 
+def test_a_collection_that_is_restored_alone_causes_one_warning(databases):
+    databases.source.t.insert_one({})
+    databases.sync()
+    databases.mirror.t.aggregate([{"$out": "backup"}])
+    for is_restored in (False, True, False):
+        if is_restored:
+            databases.mirror.backup.rename("t", dropTarget=True)
+        databases.source.t.insert_one({})
+        assert ("may lack earlier changes" in databases.run("--drain")) == is_restored
+
+
 def test_the_stored_formats_of_a_mirror(mongo, databases):
     databases.source.t.insert_one({})
     databases.sync()
@@ -79,6 +90,7 @@ def test_the_stored_formats_of_a_mirror(mongo, databases):
     assert list(cursor) == ["_id", "last_offset"]
     assert owner == {"_id": "t", "owner": flow}
     assert json.loads(table.pop("definition"))["document"] == "document"
+    assert len(bytes.fromhex(table.pop("uuid"))) == 16
     assert table == {"_id": {"collection": "t", "flow": flow}, "writer": cursor["_id"], "id_names": [], "steps_done": 0, "needs_indexes": False}
 
 

@@ -6,19 +6,21 @@ It needs that program in FLEXI_RELEASED_BINARY, so pytest runs this file only wh
 import os
 
 import pytest
-from running import running, system  # noqa: F401, I001  first: it extends the import path
+from running import running, system, systems  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, execute_sql
 from flow_support import FAST_RETRIES, UNAVAILABLE, FlowServer, action, make_webhook, received, serve  # noqa: F401
 from test_conformance import bodies, check_delivered, destination_of, lines, numbered, source_of, wait_for
 from waiting import eventually
 
 RELEASED = os.environ["FLEXI_RELEASED_BINARY"]
+RELEASED_SYSTEMS = {"Amqp", "File", "Http", "Kafka", "Mqtt", "MqttOld", "Nats", "NatsCore", "Postgres", "Redis"}
 IN_OPEN_INTENT = "EXISTS (SELECT 1 FROM source_positions WHERE source GLOB '* directly' AND instr(position, new.id))"
 FAILING_WRITES = {
     "intent": f"INSERT ON queue_ids WHEN new.seq > 1500 OR {IN_OPEN_INTENT}",  # delivered directly, but not noted
     "queued": "DELETE ON queue_messages",  # delivered from the queue, but not removed
     "late": "INSERT ON source_positions",  # noted, but the position is not saved
 }
+on_released_systems = pytest.mark.parametrize("running", [kind for kind in systems() if kind.__name__ in RELEASED_SYSTEMS], indirect=True, scope="module")
 
 
 def upgrade(folder, source, destination, put, read, moment):
@@ -43,6 +45,7 @@ def upgrade(folder, source, destination, put, read, moment):
     return messages
 
 
+@on_released_systems
 @pytest.mark.parametrize("moment", FAILING_WRITES)
 def test_source(system, tmp_path, moment):
     if not system.resumes:
@@ -53,6 +56,7 @@ def test_source(system, tmp_path, moment):
     check_delivered(system, lines(out), messages)
 
 
+@on_released_systems
 @pytest.mark.parametrize("moment", FAILING_WRITES)
 def test_destination(system, tmp_path, moment):
     system.name += f"-{moment}"

@@ -42,8 +42,8 @@ const Guarantee kSourceGuarantee{
 const Guarantee kDestinationGuarantee{
     .delivery = "once, by `_id` or the upsert key",
     .conditions = {
-        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, but not a restore of single "
-        "collections.",
+        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, and with `create=yes` "
+        "a replaced collection.",
     }};
 
 }  // namespace
