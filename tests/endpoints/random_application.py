@@ -77,7 +77,8 @@ class Application:
         try:
             self.cursor.execute(statement)
         except psycopg2.Error as error:
-            if not error.pgcode.startswith(refusals) or error.pgcode == "42P10":
+            is_name_conflict = "cannot create not-null constraint" in str(error)  # also 55000, since PostgreSQL 18
+            if not (error.pgcode.startswith(refusals) or is_name_conflict) or error.pgcode == "42P10":
                 raise
             return False
         self.history.append(statement)

@@ -192,3 +192,12 @@ def test_a_detached_partition_follows_its_own_definition(mirror, is_published_la
     mirror.sync()
     mirror.target.sql("DROP INDEX mine")
     assert not mirror.differences("rules")
+
+
+def test_a_former_table_gives_up_the_names_of_its_indexes(mirror):
+    partition = "CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO ({})"
+    mirror.source.sql(f"{TABLE} PARTITION BY RANGE (id); {partition.format(10)}")
+    for statement in (ROWS, f"DROP TABLE low; {partition.format(20)}; {ROWS}", "ALTER TABLE t DETACH PARTITION low", "UPDATE low SET n = 5"):
+        mirror.source.sql(statement)
+        mirror.sync()
+        assert not mirror.differences("rules")

@@ -33,6 +33,17 @@ std::string former_name(std::string name, int number) {
   return name + "_former_" + std::to_string(number);
 }
 
+/// Of a table or an index. @param schema quoted, with a dot @return the new name, quoted
+Result<std::string> rename_relation_aside(DdlSession& session, const std::string& schema, std::string_view name) {
+  for (int number = 1;; ++number) {
+    auto aside = quoted_name(former_name(std::string(name), number));
+    FLEXI_TRY(const bool is_free, session.is_true("to_regclass($1::text) IS NULL", {pg::text(schema + aside)}));
+    if (!is_free) continue;
+    FLEXI_TRY(session.run("ALTER TABLE " + schema + quoted_name(name) + " RENAME TO " + aside));
+    return aside;
+  }
+}
+
 }  // namespace
 
 Result<void> TableMigration::refresh() {
@@ -231,14 +242,14 @@ Result<void> TableMigration::rename_table_aside(const std::string& name) {
                          {pg::text(name)}));
   if (found.size() == 0) return core::ok();
   const auto schema = quoted_name(found.text(0, 1)) + ".";
-  for (int number = 1;; ++number) {
-    const auto aside = quoted_name(former_name(std::string(found.text(0, 0)), number));
-    FLEXI_TRY(const bool is_free, session_.is_true("to_regclass($1::text) IS NULL", {pg::text(schema + aside)}));
-    if (!is_free) continue;
-    session_.warnings.push_back("the source has another table " + name + "; the mirror keeps the former one as " + aside);
-    FLEXI_TRY(registry_.forget(schema + quoted_name(found.text(0, 0))));
-    return session_.run("ALTER TABLE " + name + " RENAME TO " + aside);
+  FLEXI_TRY(const auto indexes,
+            session_.ask("SELECT relname::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1::text::regclass", {pg::text(name)}));
+  for (int row = 0; row < indexes.size(); ++row) {
+    FLEXI_TRY(rename_relation_aside(session_, schema, indexes.text(row, 0)));
   }
+  FLEXI_TRY(const auto aside, rename_relation_aside(session_, schema, found.text(0, 0)));
+  session_.warnings.push_back("the source has another table " + name + "; the mirror keeps the former one as " + aside);
+  return registry_.forget(schema + quoted_name(found.text(0, 0)));
 }
 
 Result<void> TableMigration::detach_partitions(const Schema& wanted, std::string_view action) {
