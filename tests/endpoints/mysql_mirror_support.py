@@ -13,6 +13,7 @@ from mirror_support import Mirror, query
 from waiting import eventually
 
 COLUMNS = "SELECT column_name FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name = %s ORDER BY ordinal_position"
+UTF8_COLUMNS = COLUMNS.replace("WHERE", "WHERE character_set_name = 'utf8mb4' AND")
 LOG_STATUS = "SHOW MASTER STATUS" if mysql_server.IS_MARIADB else "SHOW BINARY LOG STATUS"
 
 
@@ -36,6 +37,13 @@ class MysqlDatabase:
     def columns(self, table):
         return [name for (name,) in self.sql(COLUMNS, table)]
 
+    def rows(self, table):
+        """Text is decoded here, because CONVERT TO CHARACTER SET can leave labels that are not UTF-8."""
+        names, texts = self.columns(table), {name for (name,) in self.sql(UTF8_COLUMNS, table)}
+        selected = ", ".join(f"CAST(`{name}` AS BINARY)" if name in texts else f"`{name}`" for name in names)
+        for row in self.sql(f"SELECT {selected} FROM `{table}`"):
+            yield [cell.decode(errors="backslashreplace") if name in texts and cell is not None else cell for name, cell in zip(names, row, strict=True)]
+
 
 class MysqlMirror(Mirror):
     def differences(self, of="rows"):
@@ -43,7 +51,7 @@ class MysqlMirror(Mirror):
         with self.target.connect() as target:
             for table in self.source.tables():
                 select = f'''SELECT "{'", "'.join(self.source.columns(table))}" FROM "{table}"'''
-                sides = [counted(self.source.sql(select.replace('"', "`"))), counted(query(target, select))]
+                sides = [counted(self.source.rows(table)), counted(query(target, select))]
                 if sides[0] != sides[1]:
                     found[table] = [list(one - other)[:3] for one, other in (sides, sides[::-1])]
         return found

@@ -9,6 +9,7 @@ import threading
 
 import pytest
 from mysql_mirror_support import LOG_STATUS, MysqlDatabase, binlog_server, feed, mirror  # noqa: F401, I001  first: it extends the import path
+from copying import json_lines, run_copy
 from mirroring import run
 from mysql_server import IS_MARIADB
 from random_mysql_application import COMPRESSION, Application
@@ -327,6 +328,31 @@ def test_it_resumes_after_the_server_has_crashed(feed):
         feed.wait_for('"id":3', copy)
         assert copy.stop() == 0, copy.said()
     assert brief(feed.drain()) == "c2 c3"
+
+
+def test_bytes_that_are_not_utf8_stay_distinct_and_cause_a_warning(mirror):
+    mirror.source.sql("CREATE TABLE t (id int, e enum('é', 'ü'), fine text, PRIMARY KEY (id, e)) COLLATE latin1_bin")
+    mirror.source.sql("ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")  # the labels keep their bytes
+    for number in (1, 2):  # the snapshot, then the log
+        mirror.source.sql(f"INSERT INTO t VALUES ({number}, 1, 'é'), ({number}, 2, '\ufffd')")
+        assert re.findall(r"warning: .*column `(\w+)` has bytes that are not UTF-8", mirror.sync()) == ["e"]
+    assert mirror.verify().returncode == 0
+    assert run_copy(mirror.folder, mirror.source.url("/t?cursor=none"), "out.jsonl").said.count("not UTF-8") == 1
+    assert {row["e"] for row in json_lines((mirror.folder / "out.jsonl").read_text())} == {r"\xe9", r"\xfc"}
+
+
+@pytest.mark.parametrize(("charset", "known", "unknown"), [("cp1250", "e9", "81"), ("sjis", "82a0", "8740")])
+def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, unknown):
+    def named_columns(said):
+        return re.findall(r"warning: .*column `(\w+)` has characters that the server cannot convert", said)
+
+    feed.source.sql(f"CREATE TABLE t (id serial PRIMARY KEY, fine text, odd text) CHARSET {charset}")
+    for _ in ("snapshot", "log"):
+        feed.source.sql(f"INSERT INTO t (fine, odd) VALUES (x'3f{known}', x'3f{unknown}'), (NULL, x'{unknown}')")
+        assert [event["after"]["odd"] for event in feed.drain()] == ["??", "?"]
+        assert named_columns(feed.said) == ["odd"]
+    for cursor in ("id", "none"):
+        assert named_columns(run_copy(feed.folder, feed.source.url(f"/t?cursor={cursor}"), f"{cursor}.jsonl", "--drain").said) == ["odd"]
 
 
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))

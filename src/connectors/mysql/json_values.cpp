@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "formats/logs/log_text.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
@@ -63,12 +64,18 @@ bool is_null(const Column& column, const Cell& cell) {
   return !cell || (column.zero_is_null && (cell->starts_with("0000") || cell->find("-00") != cell->npos));
 }
 
-void append_json_value(std::string& out, const Column& column, const Cell& cell) {
+bool append_json_value(std::string& out, const Column& column, const Cell& cell) {
   if (is_null(column, cell)) {
     out += "null";
-    return;
+    return true;
   }
   const auto text = cell.value_or("");
+  // The servers accept surrogates, and CONVERT TO CHARACTER SET keeps the bytes of labels. With U+FFFD, different keys would become equal.
+  if ((column.family == Family::text || column.family == Family::json) && !runtime::is_utf8(text)) {
+    std::string buffer;
+    runtime::append_json_string(out, formats::logs::as_log_text(text, buffer));
+    return false;
+  }
   switch (column.family) {
     case Family::integer:
     case Family::decimal: out += without_zero_fill(text); break;
@@ -83,6 +90,12 @@ void append_json_value(std::string& out, const Column& column, const Cell& cell)
     case Family::timestamp: append_iso_time(out, text, column.family); break;
     case Family::json: append_json_column(out, text);
   }
+  return true;
+}
+
+std::string invalid_text_warning(const std::string& table, const Column& column) {
+  return "warning: " + table + ": the column " + quoted_name(column.name) +
+         " has bytes that are not UTF-8, which are written as \\xNN. Correct its values or labels on the source";
 }
 
 std::string cell_literal(const Column& column, std::string_view cell) {
@@ -95,14 +108,16 @@ RowJson::RowJson(std::vector<Column> columns, Nulls nulls) : columns_(std::move(
   for (const auto& column : columns_) labels_.push_back(runtime::JsonWriter().value(column.name).take() + ":");
 }
 
-void RowJson::append(std::string& out, std::span<const Cell> row) const {
+std::vector<const Column*> RowJson::append(std::string& out, std::span<const Cell> row) const {
+  std::vector<const Column*> invalid;
   out += '{';
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     if (nulls_ == Nulls::omitted && is_null(columns_[i], row[i])) continue;
     if (out.back() != '{') out += ',';
-    append_json_value(out += labels_[i], columns_[i], row[i]);
+    if (!append_json_value(out += labels_[i], columns_[i], row[i])) invalid.push_back(&columns_[i]);
   }
   out += '}';
+  return invalid;
 }
 
 }  // namespace flexi::connectors::mysql

@@ -18,8 +18,9 @@ std::string select_list(std::span<const Column> columns);
 
 /// Also true of a zero date with Column::zero_is_null.
 bool is_null(const Column& column, const Cell& cell);
-/// @param cell as select_expression() gives it
-void append_json_value(std::string& out, const Column& column, const Cell& cell);
+/// @param cell as select_expression() gives it @return false: it is text with bytes that are not UTF-8, which are written as \xNN
+bool append_json_value(std::string& out, const Column& column, const Cell& cell);
+std::string invalid_text_warning(const std::string& table, const Column& column);
 /// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot bound a range.
 std::string cell_literal(const Column& column, std::string_view cell);
 
@@ -29,7 +30,8 @@ class RowJson {
   enum class Nulls { written, omitted };
 
   explicit RowJson(std::vector<Column> columns, Nulls nulls = Nulls::written);
-  void append(std::string& out, std::span<const Cell> row) const;
+  /// @return the columns for which append_json_value() is false
+  std::vector<const Column*> append(std::string& out, std::span<const Cell> row) const;
 
  private:
   std::vector<Column> columns_;

@@ -11,23 +11,21 @@
 
 namespace flexi::connectors::mysql::changes {
 
-namespace {
-
-void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes) {
+void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes) {
   char separator = '{';
   if (!row.empty())
     for (const auto i : indexes) {
       out += std::exchange(separator, ',');
       out.append(layout.quoted_names[i]).push_back(':');
-      append_json_value(out, layout.columns[i], row[i]);
+      if (append_json_value(out, layout.columns[i], row[i])) continue;
+      if (const auto [warning, is_new] = warnings_.insert(invalid_text_warning(layout.table_name, layout.columns[i])); is_new) intake_.report_notice(*warning);
     }
   out += separator == '{' ? "null" : "}";
 }
 
-}  // namespace
-
 RowLayout::RowLayout(const std::string& database, const Table& table)
-    : columns(table.columns), source(runtime::JsonWriter().begin_object().field("connector", kEngine).field("db", database).field("table", table.name).take()) {
+    : table_name(table.name), columns(table.columns),
+      source(runtime::JsonWriter().begin_object().field("connector", kEngine).field("db", database).field("table", table.name).take()) {
   for (std::size_t i = 0; i < columns.size(); ++i) {
     quoted_names.push_back(runtime::JsonWriter().value(columns[i].name).take());
     all.push_back(i);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@ namespace flexi::connectors::mysql::changes {
 struct RowLayout {
   RowLayout(const std::string& database, const Table& table);
 
+  std::string table_name;
   std::vector<Column> columns;
   std::vector<std::string> quoted_names;  ///< as JSON
   std::vector<std::size_t> all, key, json;  ///< indexes of columns
@@ -43,11 +45,13 @@ class EventWriter {
 
  private:
   bool add_record(const core::Record& record, std::string_view definition = {});
+  void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes);
   void append_json_nulls(std::string_view member, const RowLayout& layout, std::span<const Cell> row);
 
   core::Intake& intake_;
   Position& position_;
   std::string partition_, stamp_, value_, key_, dedup_key_;
+  std::set<std::string> warnings_;
 };
 
 }  // namespace flexi::connectors::mysql::changes

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "connectors/mysql/changes/binlog/value_text.hpp"
+#include "connectors/mysql/lossy_text.hpp"
 
 namespace flexi::connectors::mysql::changes {
 
@@ -73,7 +74,7 @@ bool LoggedTable::is_complete_in(const binlog::RowReader& rows) const {
   return std::ranges::all_of(fields_, [&rows](auto& field) { return !field.logged.name.empty() && rows.has_column(field.index); });
 }
 
-Result<std::span<const Cell>> LoggedTable::convert(Charsets& charsets, const binlog::RowImage& image, Row& row) const {
+Result<std::span<const Cell>> LoggedTable::convert(Capture& capture, const binlog::RowImage& image, Row& row) const {
   constexpr std::size_t kMaxKeptBytes = 1 << 20;
   row.texts.resize(std::max(row.texts.size(), fields_.size()));
   row.cells.assign(fields_.size(), std::nullopt);
@@ -86,7 +87,9 @@ Result<std::span<const Cell>> LoggedTable::convert(Charsets& charsets, const bin
     if (!stored) continue;
     if (!binlog::append_value_text(text, logged, *stored)) return binlog::damaged("value of the column " + logged.name);
     if (charset) {
-      FLEXI_TRY(charsets.to_utf8(*charset, text));
+      const auto question_marks = std::ranges::count(text, '?');
+      FLEXI_TRY(capture.charsets.to_utf8(*charset, text));
+      if (std::ranges::count(text, '?') > question_marks) capture.warn_once(lossy_text_warning(layout_.table_name, logged.name));
     } else if (const auto& column = layout_.columns[i]; column.family == Family::text && logged.padded_size > 0 && logged.collation == binlog::kBinaryCollation) {
       text = column.data_type == "uuid" ? binlog::uuid_text(text) : address_text(text);
     }

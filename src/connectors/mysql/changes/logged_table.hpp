@@ -26,7 +26,7 @@ class LoggedTable {
   const RowLayout& layout() const { return layout_; }
   bool matches_definition() const { return matches_definition_; }
   bool is_complete_in(const binlog::RowReader& rows) const;
-  core::Result<std::span<const Cell>> convert(Charsets& charsets, const binlog::RowImage& image, Row& row) const;
+  core::Result<std::span<const Cell>> convert(Capture& capture, const binlog::RowImage& image, Row& row) const;
 
  private:
   struct Field {

@@ -81,10 +81,10 @@ Result<void> RowChanges::add_rows(const LoggedTable& table, binlog::RowReader ro
     if (++ordinal <= position.ordinal) continue;
     RowEvent event{.op = op};
     if (op != 'c') {
-      FLEXI_TRY(event.before, table.convert(capture_.charsets, before_image_, before_));
+      FLEXI_TRY(event.before, table.convert(capture_, before_image_, before_));
     }
     if (op != 'd') {
-      FLEXI_TRY(event.after, table.convert(capture_.charsets, after_image_, after_));
+      FLEXI_TRY(event.after, table.convert(capture_, after_image_, after_));
     }
     position.ordinal = ordinal;
     if (capture_.writer.add(table.layout(), event)) continue;

@@ -6,6 +6,7 @@
 #include "connectors/mysql/changes/log_stream.hpp"
 #include "connectors/mysql/changes/read_view.hpp"
 #include "connectors/mysql/json_values.hpp"
+#include "connectors/mysql/lossy_text.hpp"
 
 namespace flexi::connectors::mysql::changes {
 
@@ -55,6 +56,7 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   Result<void> pushed = core::ok();
   const auto add_row = [&](std::span<const Cell> row) {
     ++copied_rows;
+    if (row.size() > table.columns.size() && row.back()) capture.warn_once(lossy_text_warning(table.name, row.back().value_or("")));
     if (capture.writer.add(layout, {.after = row})) return true;
     own.last_key.clear();
     if (is_ordered)
@@ -64,7 +66,8 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
     return pushed.has_value();
   };
   const auto range = (resumes ? " WHERE " + after_key(table.key, own.last_key) : "") + (is_ordered ? " ORDER BY " + quoted_names(table.key) : "");
-  FLEXI_TRY(connection.stream("SELECT " + select_list(table.columns) + " FROM " + quoted_name(table.name) + range, add_row, kSnapshotSilence));
+  const auto selected = select_list(table.columns) + select_lossy_column(table.columns);
+  FLEXI_TRY(connection.stream("SELECT " + selected + " FROM " + quoted_name(table.name) + range, add_row, kSnapshotSilence));
   FLEXI_TRY(pushed);
   own.state = Capture::State::following;
   own.last_key.clear();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "connectors/mysql/lossy_text.hpp"
 #include "core/bytes.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/murmur.hpp"
@@ -92,14 +93,17 @@ Result<void> Scanner::begin() {
 Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) {
   std::string ordered;
   for (const auto& each : order) ordered += ", " + each;
-  auto sql = "SELECT " + select_list(table_.columns) + ordered + " FROM " + from_ + " WHERE " + condition;
+  const auto lossy = select_lossy_column(table_.columns);
+  auto sql = "SELECT " + select_list(table_.columns) + ordered + lossy + " FROM " + from_ + " WHERE " + condition;
   if (!order.empty()) sql += " ORDER BY" + ordered.substr(1);
   if (limit > 0) sql += " LIMIT " + std::to_string(limit);
   const auto is_plain = [](const Column& column) { return select_expression(column) == quoted_name(column.name); };
   if (!options_.query.empty() && order.empty() && std::ranges::all_of(table_.columns, is_plain)) sql = options_.query;
   const auto handle = [&](std::span<const Cell> row) {
-    if (row.size() != table_.columns.size() + order.size() || interrupted_()) return false;
-    row_ = row;
+    const auto size = table_.columns.size() + order.size();
+    if (row.size() != size + (lossy.empty() ? 0 : 1) || interrupted_()) return false;
+    row_ = row.first(size);
+    lossy_column_ = lossy.empty() ? Cell() : row.back();
     on_row();
     return true;
   };
@@ -138,9 +142,11 @@ void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
 bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence) {
   const auto dedup_key = intake.needs_dedup_keys() ? std::string(partition) + " " + std::to_string(sequence) : "";
   core::Origin origin{.partition = partition, .sequence = sequence, .dedup_key = dedup_key};
+  if (lossy_column_ && invalid_columns_.emplace(*lossy_column_).second) intake.report_notice("warning: " + lossy_text_warning(name(), *lossy_column_));
   if (payload_) return add_payload(intake, origin);
   json_.clear();
-  format_.append(json_, row_);
+  for (const auto* column : format_.append(json_, row_))
+    if (invalid_columns_.insert(column->name).second) intake.report_notice(invalid_text_warning(name(), *column));
   origin.schema = schema_of_row();
   return intake.add({.value = json_}, origin);
 }

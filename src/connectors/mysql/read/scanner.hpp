@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 
@@ -66,7 +67,9 @@ class Scanner final : public tables::RowScan {
   Table table_;
   const Column* payload_ = nullptr;
   RowJson format_{{}};
+  std::set<std::string> invalid_columns_;  ///< that have been reported
   std::span<const Cell> row_;
+  Cell lossy_column_;  ///< of `row_`
   std::vector<tables::NativeObject> json_nulls_;  ///< those in `schema_`
   std::string from_, schema_, json_;
 };
