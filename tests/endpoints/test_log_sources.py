@@ -230,7 +230,7 @@ def test_otlp_keeps_strings_that_are_cut_within_a_character(tmp_path):
     body = json.dumps(export_request(["a\ud83d", "\ude00\ud83d😀", "\\ud83d", "CUT"])).encode().replace(b"CUT", "é€".encode()[:-1])
     with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out"):
         assert post_logs(port, body) == 200
-        assert [record["message"] for record in records(tmp_path / "out", 4)] == ["a\ufffd", "\ufffd\ufffd😀", "\\ud83d", "é\\xe2\\x82"]
+        assert [record["message"] for record in records(tmp_path / "out", 4)] == ["a\\ud83d", "\\ude00\\ud83d😀", "\\ud83d", "é\\xe2\\x82"]
 
 
 def test_otlp_reads_the_former_field_names(tmp_path):

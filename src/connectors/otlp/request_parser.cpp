@@ -79,8 +79,8 @@ bool starts_with_surrogate(std::string_view text, unsigned range) {
   return (unit & kSurrogateMask) == range;
 }
 
-/// Senders cut long strings in the middle of a character, which must not fail the other records. Half a surrogate pair becomes U+FFFD,
-/// and a byte that is not UTF-8 is spelt out, as in other logs.
+/// Senders cut long strings in the middle of a character, which must not fail the other records. Half a surrogate pair
+/// and a byte that is not UTF-8 are spelt out, as in other logs.
 std::string with_valid_unicode(std::string_view json) {
   const auto is_ascii = [](unsigned char c) { return c < 0x80; };
   std::string out, buffer;
@@ -98,7 +98,8 @@ std::string with_valid_unicode(std::string_view json) {
       const bool is_pair = is_high && starts_with_surrogate(json.substr(kEscapeBytes), kLowSurrogates);
       const bool is_half = !is_pair && (is_high || starts_with_surrogate(json, kLowSurrogates));
       size = is_pair ? 2 * kEscapeBytes : is_half ? kEscapeBytes : 2;
-      out += is_half ? "\\ufffd" : json.substr(0, size);
+      if (is_half) out += '\\';
+      out += json.substr(0, size);
     }
   }
   return out;
