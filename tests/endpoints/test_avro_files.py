@@ -168,6 +168,14 @@ def test_a_damaged_file_is_reported(tmp_path, case):
     assert "in.avro" in said and message in said, said
 
 
+@pytest.mark.parametrize("is_alike", [True, False])
+@pytest.mark.parametrize(("kind", "member", "own", "alike", "distinct"), [("enum", "symbols", ["A", "B"], ["C", "A"], ["C"]), ("fixed", "size", 1, 1, 2)])
+def test_named_branches_with_equal_values_cause_a_warning(tmp_path, is_alike, kind, member, own, alike, distinct):
+    schema = record(v=[{"type": kind, "name": "One", member: own}, {"type": kind, "name": "Two", member: alike if is_alike else distinct}])
+    (tmp_path / "in.avro").write_bytes(raw_file(schema, (2, bytes(4))))
+    assert run_copy(tmp_path, "in.avro", "out.jsonl").said.count("One and Two of a union") == is_alike
+
+
 @pytest.mark.parametrize("field", ["id", "other"])
 def test_a_record_is_never_written_as_another_branch_of_its_union(tmp_path, field):
     schema = record(event=[record("Created", id="long"), record("Deleted", **{field: "long"})])

@@ -38,18 +38,31 @@ std::string duration_json(std::string_view bytes) {
   return json.end_object().take();
 }
 
-std::string union_warning(const Schema& schema) {
-  std::map<const Type*, std::uint64_t> field_digests;
-  for (const auto& type : schema.types())
-    for (const auto& field : type.fields)
-      field_digests[&type] += runtime::murmur64(field.json_name, static_cast<std::uint64_t>(field.type->without_null().kind));
+/// Named types whose values can look the same in JSON have the same digest. All enums that share a symbol with any other count as alike.
+std::map<const Type*, std::uint64_t> value_digests(const Schema& schema) {
+  std::map<const Type*, std::uint64_t> digests;
+  std::map<std::string_view, const Type*> enums_by_symbol;
   for (const auto& type : schema.types()) {
-    std::map<std::uint64_t, const Type*> by_fields;
+    if (type.kind == Kind::fixed) digests[&type] = runtime::murmur64(std::to_string(type.size), static_cast<std::uint64_t>(type.logical));
+    if (type.kind == Kind::record) digests[&type] = 0;
+    for (const auto& field : type.fields) digests[&type] += runtime::murmur64(field.json_name, static_cast<std::uint64_t>(field.type->without_null().kind));
+    for (const auto symbol : type.symbols)
+      if (const auto [first, is_new] = enums_by_symbol.emplace(symbol, &type); !is_new) digests[&type] = digests[first->second] = 1;
+  }
+  return digests;
+}
+
+std::string union_warning(const Schema& schema) {
+  const auto digests = value_digests(schema);
+  for (const auto& type : schema.types()) {
+    std::map<std::uint64_t, const Type*> by_digest;
     for (const auto* branch : type.branches) {
-      if (branch->kind != Kind::record) continue;
-      if (const auto [twin, is_new] = by_fields.emplace(field_digests[branch], branch); !is_new)
-        return "the records " + twin->second->name + " and " + branch->name +
-               " of a union have the same fields, and messages do not name their branch: add a field that distinguishes them";
+      if (!digests.contains(branch)) continue;
+      const auto [twin, is_new] = by_digest.emplace(digests.at(branch), branch);
+      if (is_new) continue;
+      const bool is_record = branch->kind == Kind::record;
+      return (is_record ? "the records " : "the types ") + twin->second->name + " and " + branch->name + " of a union " +
+             (is_record ? "have the same fields" : "may have equal values") + ", and messages do not name their branch: add a field that distinguishes them";
     }
   }
   return {};
