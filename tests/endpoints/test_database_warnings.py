@@ -97,6 +97,14 @@ def test_a_field_of_a_composite_type_is_rounded(shop, tmp_path, form):
         assert send(tmp_path, shop.url("/t"), {"v": json.loads(json.dumps(form).replace("{}", number))}).count("was rounded") == count
 
 
+@pytest.mark.parametrize(("column", "options", "count"), [("v jsonb", "", 1), ("payload jsonb", "", 1), ("v json", "", 0), ("v jsonb", "?round=yes", 0)])
+def test_jsonb_drops_a_repeated_member(shop, tmp_path, column, options, count):
+    shop.sql(f"CREATE TABLE t ({column})")
+    for name, expected in (("b", 0), ("a", count)):
+        (tmp_path / f"{name}.jsonl").write_text(f'{{"v":[{{"a":1,"{name}":2}},{{"a":3}}]}}\n' * 2)
+        assert run_copy(tmp_path, f"{name}.jsonl", shop.url(f"/t{options}")).said.count("repeats a member's name") == expected
+
+
 def test_a_change_waits_at_a_composite_type_that_would_round(pair):
     for database, scale in ((pair.source, 3), (pair.mirror, 2)):
         database.sql(f"CREATE TYPE price AS (n numeric(6,{scale})); CREATE TABLE t (id int PRIMARY KEY, v price)")

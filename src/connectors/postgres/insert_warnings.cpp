@@ -8,6 +8,7 @@
 
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_values.hpp"
+#include "runtime/text/json_scanner.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -48,6 +49,7 @@ core::Result<void> InsertWarnings::prepare(Table& table) {
     auto& state = states_[name] = {.declared_type = column.declared_type, .may_have_sequence = type == "smallint" || type == "integer" || type == "bigint"};
     if (may_round_) continue;
     state.drops_zone = type.ends_with("without time zone");
+    state.drops_members = type == "jsonb";
     if (const auto found = limits.find(name); found != limits.end() && found->second.kind != ValueLimit::Kind::label) state.limit = found->second;
     else if (column.category == 'D') state.limit = ValueLimit{.kind = ValueLimit::Kind::seconds, .scale = kMaxSecondDigits};
   }
@@ -71,6 +73,9 @@ void InsertWarnings::note(const Row& row) {
     } else if (state.drops_zone && names_other_zone(*cell)) {
       state.problem =
           runtime::cell_problem(column.name, *cell, "was stored without its time zone (use a type with a time zone, or accept this with ?round=yes)");
+    } else if (state.drops_members && runtime::has_repeated_name(*cell)) {
+      state.problem =
+          runtime::cell_problem(column.name, *cell, "repeats a member's name, and jsonb has kept only the last (use json, or accept this with ?round=yes)");
     } else if (const auto value = state.limit ? state.limit->find_misfit(*cell, column) : std::nullopt) {
       state.problem =
           runtime::cell_problem(column.name, *value, "was rounded to " + column.declared_type + " (use a wider type, or accept this with ?round=yes)");

@@ -34,7 +34,7 @@ class InsertWarnings {
   struct ColumnState {
     std::string declared_type{};
     std::optional<ValueLimit> limit{};
-    bool drops_zone = false, may_have_sequence = false, has_warned = false;
+    bool drops_zone = false, drops_members = false, may_have_sequence = false, has_warned = false;
     std::int64_t issued = 0;  ///< its sequence has reached this number
     // Of the noted rows.
     std::int64_t highest = 0;

@@ -5,6 +5,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <forward_list>
+#include <utility>
+#include <vector>
 
 #include "runtime/text/text_file.hpp"
 
@@ -75,6 +78,34 @@ std::string_view next_json_number(std::string_view json, std::size_t& at) {
   while (end < json.size() && continues_json_number(json[end])) ++end;
   at = end;
   return json.substr(start, end - start);
+}
+
+bool has_repeated_name(std::string_view json) {
+  std::vector<std::string_view> names;        // of all open objects
+  std::vector<std::ptrdiff_t> object_starts;  // in `names`
+  std::forward_list<std::string> unescaped;
+  std::string_view last_string;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    if (json[at] == '"') {
+      const auto start = at + 1;
+      at = closing_quote(json, start);
+      last_string = json.substr(start, at - start);
+    } else if (json[at] == ':') {
+      auto& name = names.emplace_back(std::exchange(last_string, {}));
+      if (name.find('\\') == name.npos) continue;
+      append_unescaped(unescaped.emplace_front(), name);
+      name = unescaped.front();
+    } else if (json[at] == '{') {
+      object_starts.push_back(std::ssize(names));
+    } else if (json[at] == '}' && !object_starts.empty()) {
+      const auto first = names.begin() + object_starts.back();
+      std::sort(first, names.end());
+      if (std::adjacent_find(first, names.end()) != names.end()) return true;
+      names.erase(first, names.end());
+      object_starts.pop_back();
+    }
+  }
+  return false;
 }
 
 std::string_view json_value_at(std::string_view json, std::size_t at) {

@@ -59,6 +59,9 @@ inline std::size_t json_number_size(std::string_view text) {
 /// The next number outside strings; empty if there is none. @param at outside a string; it moves to the number's end
 std::string_view next_json_number(std::string_view json, std::size_t& at);
 
+/// Whether an object, at any depth, has two members of the same name.
+bool has_repeated_name(std::string_view json);
+
 /// The end of the number, `true`, `false` or `null` at `at`.
 inline std::size_t json_scalar_end(std::string_view json, std::size_t at) {
   while (at < json.size() && json[at] != ',' && json[at] != '}' && json[at] != ']' && !is_json_space(json[at])) ++at;

@@ -48,6 +48,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   append_unescaped(characters, text);
   append_without_whitespace(compact, text);
   require(characters.size() <= size && compact.size() <= size && (!is_valid || is_json(compact)));
+  require(has_repeated_name(text) == has_repeated_name(compact) || !is_valid);
   if (is_valid && compact.starts_with('"')) check_string(compact);
   return 0;
 }

@@ -4,7 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <initializer_list>
 #include <random>
 #include <regex>
@@ -138,6 +141,24 @@ TEST(JsonScanner, NumbersFollowTheGrammar) {
       const auto& text = texts.emplace_back(texts[i] + c);
       ASSERT_EQ(json_number_size(text) == text.size(), std::regex_match(text, grammar)) << text;
     }
+  }
+}
+
+std::string random_object(std::mt19937& random, int depth) {
+  constexpr std::array kTexts{R"("a")", R"("\u0061")", R"("A")", R"("")", R"("}")", R"("{\"a\":")", R"("\\")", R"("é")", R"("\u00e9")"};
+  std::string members;
+  for (auto count = random() % 4; count > 0; --count) {
+    members.append(members.empty() ? "" : ",").append(kTexts[random() % kTexts.size()]).append(" :[");
+    members.append(depth > 0 && random() % 2 == 0 ? random_object(random, depth - 1) : kTexts[random() % kTexts.size()]).append("]");
+  }
+  return "{" + members + "}";
+}
+
+TEST(JsonScanner, FindsARepeatedNameIfAParserDropsAMember) {
+  for (unsigned seed = 0; seed < kGeneratedDocuments; ++seed) {
+    std::mt19937 random(seed);
+    const auto text = random_object(random, 3), kept = boost::json::serialize(boost::json::parse(text));
+    ASSERT_EQ(has_repeated_name(text), std::ranges::count(kept, '[') < std::ranges::count(text, '[')) << text;
   }
 }
 

@@ -8,6 +8,7 @@
 #include "connectors/mysql/write/exact_values.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 #include "tables/parsed_schemas.hpp"
 
 namespace flexi::connectors::mysql {
@@ -124,7 +125,11 @@ Result<void> Converter::append_numeric(std::string& sql, const JsonMember& field
 }
 
 Result<void> Converter::append_text(std::string& sql, std::string_view text, const Column& column) const {
-  if (column.family == Family::json && has_binary_json && !may_round && !fits_binary_json(text)) return would_be_rounded(column);
+  if (column.family == Family::json && has_binary_json && !may_round) {
+    if (!fits_binary_json(text)) return would_be_rounded(column);
+    if (runtime::has_repeated_name(text))
+      return core::conflict("repeats a member's name, and a column of type json keeps only the last: change the type to longtext, or add ?round=yes");
+  }
   if (text.ends_with(' ') && column.data_type == "char") {
     if (!may_round) return would_be_rounded(column);
     text = text.substr(0, text.find_last_not_of(' ') + 1);
