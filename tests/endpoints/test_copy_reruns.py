@@ -179,6 +179,14 @@ def test_changed_steps_cause_one_warning(tmp_path, flags):
     assert warned == [False, False, True, False, False]
 
 
+@pytest.mark.parametrize(("read", "write"), [("?types=n:number", ""), ("?charset=windows-1252", ""), ("", "?escape_formulas=no")])
+def test_changed_format_options_cause_one_warning(tmp_path, read, write):
+    (tmp_path / "in.csv").write_text("n,name\n1,a\n")
+    plain, changed = ["in.csv", "out.csv"], [f"in.csv{read}", f"out.csv{write}"]
+    runs = (plain, ["in.csv?follow=no", "out.csv"], changed, changed, [*plain, "--restart"])
+    assert ["a format option has changed" in run_copy(tmp_path, *each).said for each in runs] == [False, False, True, False, False]
+
+
 @pytest.mark.parametrize("name", ["out.jsonl", "out.avro"])
 def test_says_that_a_removed_output_gets_only_new_messages(tmp_path, name):
     def is_reported(count):

@@ -14,7 +14,10 @@
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/whole_file.hpp"
+#include "formats/encode_options.hpp"
+#include "formats/read_options.hpp"
 #include "pipeline/ids.hpp"
+#include "runtime/config/config.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
 
@@ -34,6 +37,7 @@ constexpr std::pair<const char*, std::string CopyRecord::*> kRecordFields[] = {
     {"restart", &CopyRecord::restart},
     {"instance", &CopyRecord::instance},
     {"steps_digest", &CopyRecord::steps_digest},
+    {"format_digest", &CopyRecord::format_digest},
     {"folder", &CopyRecord::folder},
     {"output_file", &CopyRecord::output_file}};
 
@@ -72,10 +76,23 @@ std::string shown_address(const std::string& url) {
   return !is_service || endpoint.hosts.empty() ? endpoint.name : endpoint.scheme + "://" + endpoint.hosts.front() + "/…";  // a path may hold a token
 }
 
+std::string format_digest_of(const std::string& url) {
+  static const auto known = runtime::list_settings([](runtime::OptionVisitor& v) {
+    formats::ReadOptions().describe(v);
+    formats::EncodeOptions().describe(v);
+  });
+  auto options = drivers::Endpoint::parse(url).value().options;
+  std::ranges::sort(options);
+  std::string digest;
+  for (const auto& [name, value] : options)
+    if (name != "follow" && std::ranges::count(known, name, &runtime::SettingInfo::key) > 0) digest = pipeline::digest_id({digest, name, value});
+  return digest;
+}
+
 }  // namespace
 
 CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
-  CopyRecord record{.source = shown_address(addresses.from())};
+  CopyRecord record{.source = shown_address(addresses.from()), .format_digest = format_digest_of(addresses.from())};
   const auto source = drivers::Endpoint::parse(addresses.from()).value();
   if (const auto reads_changes = connector_of(source)->reads_changes; reads_changes && reads_changes(source))
     record.instance = std::to_string(std::random_device()());
@@ -87,6 +104,7 @@ CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
     const auto path = file_path_of(entry.url);
     record.destinations += (record.destinations.empty() ? "" : " ") + shown_address(entry.url);
     record.destinations_digest = pipeline::digest_id({record.destinations_digest, path ? files::real_path(*path) : canonical_address(entry.url)});
+    record.format_digest = pipeline::digest_id({record.format_digest, format_digest_of(entry.url)});
   }
   record.steps_digest = pipeline::digest_id({addresses.action.when, addresses.action.shape});
   for (const auto& step : addresses.action.steps) record.steps_digest = pipeline::digest_id({record.steps_digest, step});

@@ -20,11 +20,12 @@ struct CopyRecord {
   std::string restart{};                   ///< differs after each --restart; empty: there was none
   std::string instance{};  ///< of a copy of changes: tells it from the same command in another data folder
   std::string steps_digest{};  ///< of the steps, `when` and `shape`; empty: unknown
+  std::string format_digest{};  ///< of the format options of all addresses; empty: unknown
   // Only beside an output:
   std::string folder{}, output_file{};
   std::string checkpoint{};  ///< the output holds everything before it
   // Not stored:
-  std::string earlier_steps_digest{};
+  std::string earlier_steps_digest{}, earlier_format_digest{};
 
   static CopyRecord of(const CopyAddresses& addresses);
   /// Whether both copy the same file to the same destinations, although it may have been moved or is named through a link.

@@ -242,11 +242,13 @@ class CopyRun {
     return core::ok();
   }
 
-  /// Neither other steps nor a removed output make a copy start again.
+  /// Other steps, other format options and a removed output do not make a copy start again.
   void announce_changes(const CopyRecord& record) const {
     const bool has_other_steps = !record.earlier_steps_digest.empty() && record.earlier_steps_digest != record.steps_digest;
-    if (has_other_steps && !request_.retry_failed && (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
-      observer_.notice(std::string("warning: --step, --when or --shape has changed, which does not affect what earlier runs wrote or filtered") +
+    const bool has_other_format = !record.earlier_format_digest.empty() && record.earlier_format_digest != record.format_digest;
+    const std::string changed = has_other_steps ? "--step, --when or --shape" : "a format option";
+    if ((has_other_steps || has_other_format) && !request_.retry_failed && (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
+      observer_.notice("warning: " + changed + " has changed, which does not affect what earlier runs wrote or filtered" +
                        (addresses_.can_restart ? " (to apply it to all messages, remove the output and add --restart)" : ""));
     if (earlier_.delivered == 0 || earlier_.pending > 0 || !addresses_.can_restart || SingleFiles::has_staged_records(record.folder)) return;
     for (const auto& output : addresses_.journalled_outputs())

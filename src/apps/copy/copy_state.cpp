@@ -57,6 +57,7 @@ Result<std::string> choose_folder(const std::string& data_dir, const CopyAddress
     record.checkpoint = beside->checkpoint;
     record.restart = beside->restart;
     record.earlier_steps_digest = beside->steps_digest;
+    record.earlier_format_digest = beside->format_digest;
   }
   if (beside && is_usable(beside->folder, record)) return beside->folder;
   if (auto own = find_copy_folder(data_dir, addresses.identifying_action(), record)) return *own;
@@ -85,6 +86,7 @@ Result<void> CopyState::prepare(bool restart) {
   if (const auto earlier = CopyRecord::load(folder_)) {
     record_.restart = earlier->restart;
     record_.earlier_steps_digest = earlier->steps_digest;
+    record_.earlier_format_digest = earlier->format_digest;
     if (!earlier->instance.empty()) record_.instance = earlier->instance;
   }
   if (restart) {
