@@ -260,7 +260,7 @@ Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
     return impl_->failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement));
   std::vector<ResultColumn> columns;
   for (const auto& field : std::span(mariadb_stmt_fetch_fields(statement), mysql_stmt_field_count(statement)))
-    columns.push_back({.name = field.name, .type = type_of(field)});
+    columns.push_back({.name = field.name, .type = type_of(field), .collation_id = field.charsetnr});
   return columns;
 }
 

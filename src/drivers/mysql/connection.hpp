@@ -33,6 +33,7 @@ using Rows = std::vector<std::vector<std::string>>;
 struct ResultColumn {
   std::string name;
   std::string type;  ///< one that holds its values, written as in information_schema: "decimal(10,2)"
+  unsigned collation_id = 0;  ///< the column's own only if character_set_results is NULL
 };
 
 bool is_installed();

@@ -56,6 +56,9 @@ Result<void> Scanner::connect(std::function<bool()> interrupted) {
   const auto limited = options_.query + "\nLIMIT 18446744073709551614";
   const bool adds_limit = !options_.query.empty() && (options_.cursor.empty() || options_.cursor == "none") && connection_->columns_of(limited);
   from_ = options_.query.empty() ? quoted_name(options_.address.table) : "(" + (adds_limit ? limited : options_.query) + "\n) AS t";
+  if (!options_.query.empty()) {
+    FLEXI_TRY(query_lossy_column_, run(select_lossy_column(*connection_, from_)));
+  }
   return run(connection_->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
 }
 
@@ -71,7 +74,7 @@ Result<Table> Scanner::describe() {
   if (!columns || columns.value().empty())
     return core::invalid_argument((columns ? "it has no columns" : columns.error().message) + " (query must be one SELECT; write & as %26, and % as %25)");
   Table table;
-  for (auto& [name, type] : columns.value()) {
+  for (auto& [name, type, collation_id] : columns.value()) {
     if (table.find(name)) return core::invalid_argument("the query has two columns named " + quoted_name(name) + ": rename one with AS");
     table.columns.push_back(Column::of(name, type));
   }
@@ -93,12 +96,12 @@ Result<void> Scanner::begin() {
 Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) {
   std::string ordered;
   for (const auto& each : order) ordered += ", " + each;
-  const auto lossy = select_lossy_column(table_.columns);
+  const auto lossy = options_.query.empty() ? select_lossy_column(table_.columns) : query_lossy_column_;
   auto sql = "SELECT " + select_list(table_.columns) + ordered + lossy + " FROM " + from_ + " WHERE " + condition;
   if (!order.empty()) sql += " ORDER BY" + ordered.substr(1);
   if (limit > 0) sql += " LIMIT " + std::to_string(limit);
   const auto is_plain = [](const Column& column) { return select_expression(column) == quoted_name(column.name); };
-  if (!options_.query.empty() && order.empty() && std::ranges::all_of(table_.columns, is_plain)) sql = options_.query;
+  if (!options_.query.empty() && order.empty() && lossy.empty() && std::ranges::all_of(table_.columns, is_plain)) sql = options_.query;
   const auto handle = [&](std::span<const Cell> row) {
     const auto size = table_.columns.size() + order.size();
     if (row.size() != size + (lossy.empty() ? 0 : 1) || interrupted_()) return false;

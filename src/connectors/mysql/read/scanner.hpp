@@ -69,6 +69,7 @@ class Scanner final : public tables::RowScan {
   RowJson format_{{}};
   std::set<std::string> invalid_columns_;  ///< that have been reported
   std::span<const Cell> row_;
+  std::string query_lossy_column_;  ///< select_lossy_column() of the query
   Cell lossy_column_;  ///< of `row_`
   std::vector<tables::NativeObject> json_nulls_;  ///< those in `schema_`
   std::string from_, schema_, json_;
