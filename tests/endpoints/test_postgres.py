@@ -320,6 +320,43 @@ def test_only_new_rows_arrive_after_maintenance(server, statement, added, tmp_pa
     add_and_read(6, 5 + added)
 
 
+@pytest.mark.parametrize(
+    ("statement", "warnings"),
+    [
+        ("DELETE FROM refilled; SELECT setval('refilled_id_seq', 1, false)", 1),
+        ("DELETE FROM refilled; ALTER SEQUENCE refilled_id_seq RESTART", 1),
+        ("DELETE FROM refilled", 0),
+        ("UPDATE refilled SET is_sent = true", 0),
+    ],
+)
+@pytest.mark.parametrize("is_running", [False, True])
+def test_a_sequence_that_was_set_back_and_has_caught_up_causes_a_warning(server, tmp_path, statement, warnings, is_running):
+    url, out = server.source("refilled") + "?poll=1h", tmp_path / "out"
+    server.run("DROP TABLE IF EXISTS refilled; CREATE TABLE refilled (id serial PRIMARY KEY, payload int, is_sent boolean)")
+    server.run("INSERT INTO refilled (payload) SELECT generate_series(1, 3)")
+    with contextlib.ExitStack() as stack:
+        copy = stack.enter_context(copying(tmp_path, url, "file:out"))
+        eventually(lambda: "3" in lines(out), "the first rows arrive")
+        assert is_running or copy.stop() == 0
+        server.run(f"BEGIN; LOCK refilled; {statement}; INSERT INTO refilled (payload) SELECT generate_series(4, 9); NOTIFY refilled; COMMIT")
+        if not is_running:
+            copy = stack.enter_context(copying(tmp_path, url, "file:out"))
+        eventually(lambda: "9" in lines(out), "the newest row arrives")
+        assert copy.stop() == 0
+        # A running source may happen to see the sequence while it is low, and then misses nothing.
+        is_complete = lines(out) == [str(number) for number in range(1, 10)]
+        assert (is_complete, copy.said().count("row 3 has changed")) in {(True, 0), (not warnings, warnings)}
+
+
+def test_a_source_needs_only_the_privilege_on_its_columns(server, tmp_path):
+    server.run("CREATE TABLE narrow (id serial PRIMARY KEY, payload int, secret text)")
+    server.run("CREATE ROLE narrow LOGIN PASSWORD 'narrow'; GRANT SELECT (id, payload) ON narrow TO narrow")
+    with copying(tmp_path, "postgres://narrow:narrow@" + server.source("narrow").split("@")[1] + "?poll=20ms", "file:out"):
+        for number in ("1", "2"):
+            server.run(f"INSERT INTO narrow (payload) VALUES ({number})")
+            eventually(lambda number=number: number in lines(tmp_path / "out"), "the row arrives")
+
+
 def test_a_table_with_many_holes_is_replaced_while_running(server, tmp_path):
     server.run("CREATE TABLE holes AS SELECT generate_series(2, 20000, 2) AS id, 1 AS t; CREATE INDEX ON holes (id)")
     wanted = [f'{{"id":{number},"t":1}}' for number in range(2, 20001, 2)]

@@ -101,6 +101,8 @@ Result<void> Outbox::prepare(const SourceColumns& columns) {
   FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE has_sequence_privilege(name, 'SELECT')",
                                        {pg::text(address_->table), pg::text(columns.cursor)}));
   if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
+  FLEXI_TRY(const auto privilege, query("SELECT has_table_privilege($1::text, 'SELECT')", {pg::text(address_->table)}));
+  can_read_xmin_ = table_.stores_rows() && privilege.integer(0, 0) != 0;
   return core::ok();
 }
 
@@ -176,9 +178,12 @@ WHERE locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE da
   return writing;
 }
 
-Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler) {
+Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler, std::int64_t horizon) {
   FLEXI_TRY(begin_read());
-  return stream(select() + " > " + literal(number) + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
+  auto range = " > " + literal(number);
+  if (const auto xid = std::to_string(static_cast<std::uint32_t>(horizon)); horizon != 0 && can_read_xmin_)
+    range = " >= " + literal(number) + " AND (" + cursor_ + range + " OR age(t.xmin) <= age('" + xid + "'::xid))";
+  return stream(select() + range + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
 }
 
 Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler) {

@@ -47,7 +47,8 @@ class Outbox {
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
 
-  core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler);
+  /// @param horizon unless it is 0, row `number` is included if a table shows that it was written since then
+  core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler, std::int64_t horizon = 0);
   core::Result<void> read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler);
   /// The highest number up to `limit` whose row was committed before `horizon`.
   core::Result<std::optional<std::int64_t>> last_row_before(std::int64_t horizon, std::int64_t limit);
@@ -75,7 +76,7 @@ class Outbox {
   std::vector<std::string> warnings_;
   RowSchema schema_;
   std::string json_nulls_;
-  bool reads_rows_ = false, binary_ = false, calls_functions_ = false, has_lost_bounds_ = false;
+  bool reads_rows_ = false, binary_ = false, calls_functions_ = false, has_lost_bounds_ = false, can_read_xmin_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

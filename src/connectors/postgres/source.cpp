@@ -107,7 +107,10 @@ class TableReader {
 
   /// After setval() or RESTART, new rows may have numbers that were already read.
   Result<void> follow_sequence(const Outbox::State& state) {
-    if (!state.sequence) return core::ok();
+    if (!state.sequence) {
+      progress_.horizon = state.horizon;
+      return core::ok();
+    }
     const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;  // a partitioned table has none
     const bool truncated = progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
     if (truncated || *state.sequence < progress_.sequence) {
@@ -148,9 +151,24 @@ class TableReader {
       progress_.close_gaps(writing);
       if (progress_.gaps().size() > kMaxOpenGaps) return false;
     }
-    FLEXI_TRY(outbox_.read_after(progress_.last(), page_limit_, add_row));
+    FLEXI_TRY(read_new_rows());
     connection_.give_back(outbox_.table());  // pushing can block
     return end_page();
+  }
+
+  /// A sequence that was set back and has caught up between two polls shows only in the rows, where it looks like an update.
+  Result<void> read_new_rows() {
+    const auto last = progress_.last(), horizon = std::exchange(read_horizon_, progress_.horizon);
+    const bool compares = progress_.last_checksum != 0 && !has_warned_of_change_;
+    const auto on_row = [&](std::int64_t number, auto message) {
+      if (number > last && page_rows_ < page_limit_) add(number, message);
+      if (number > last || message_checksum(message) == progress_.last_checksum) return;
+      has_warned_of_change_ = true;
+      intake_.report_notice("warning: row " + std::to_string(last) +
+                            " has changed since it was read, and reading continues after it. If the table was emptied and its numbers were reused, use copy "
+                            "--restart or reset the source. To follow updates, use a timestamp cursor or ?changes=");
+    };
+    return outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
   }
 
   /// Pushes the page and sizes the next one. @return whether the page was full
@@ -213,7 +231,8 @@ class TableReader {
   const milliseconds poll_;
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
-  bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
+  std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
+  bool changed_ = false, has_warned_of_bounds_ = false, has_warned_of_change_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
 class TableSource final : public core::Source, public core::CheckpointLineage {
