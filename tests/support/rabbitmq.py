@@ -77,6 +77,12 @@ spawn(fun() ->
   (fun Accept() -> {ok, Socket} = gen_tcp:accept(Listener), spawn(fun() -> Answer(Socket) end), Accept() end)()
 end).
 """
+# RabbitMQ 3.10 cannot start with a torn segment of a classic queue's index, so a kill must fall between two writes. Suspending flushes nothing.
+# The channels stop first, so that confirmations of stored messages are still lost.
+SUSPEND_CLASSIC_QUEUES = """
+Queues = [Pid || Queue <- rabbit_amqqueue:list(), Pid <- [amqqueue:get_pid(Queue)], is_pid(Pid)],
+[catch sys:suspend(Pid, 10000) || Queues =/= [], Pid <- rabbit_channel:list_local() ++ Queues]
+"""
 EVALUATE = """#!/usr/bin/python3 -IS
 import socket, sys, time
 question = sys.argv[1].strip().removesuffix(".").encode()
@@ -284,7 +290,7 @@ class Supervisor:
     def kill(self):
         """As a crash. But RabbitMQ notes the name of a new quorum queue on the disk up to 5 s late and comes back with a queue that
         never answers, and it can lose a new binding: that is its own affair, and not what the tests are about."""
-        subprocess.run([self.made["eval"], "catch mnesia:sync_log(), [dets:sync(T) || T <- dets:all()]"], stdout=subprocess.DEVNULL, timeout=60)
+        subprocess.run([self.made["eval"], "catch mnesia:sync_log(), [dets:sync(T) || T <- dets:all()], " + SUSPEND_CLASSIC_QUEUES], stdout=subprocess.DEVNULL, timeout=60)
         self.end_now()
 
     def end_now(self):
