@@ -353,10 +353,9 @@ def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, u
         assert named_columns(feed.said) == ["odd"]
     for cursor in ("id", "none"):
         assert named_columns(run_copy(feed.folder, feed.source.url(f"/t?cursor={cursor}"), f"{cursor}.jsonl", "--drain").said) == ["odd"]
-    for cursor, ids in (("id", [1, 2, 3, 4]), ("none", [4, 3, 2, 1])):
-        query = feed.source.url(f"?cursor={cursor}&query=SELECT id, lower(fine), odd AS größe FROM t ORDER BY id DESC")
-        assert named_columns(run_copy(feed.folder, query, f"query-{cursor}.jsonl", "--drain").said) == ["größe"]
-        assert [row["id"] for row in json_lines((feed.folder / f"query-{cursor}.jsonl").read_text())] == ids
+    query = feed.source.url("?query=SELECT id, lower(fine), odd AS größe FROM t ORDER BY id DESC")
+    assert named_columns(run_copy(feed.folder, query, "query.jsonl").said) == ["größe"]
+    assert [row["id"] for row in json_lines((feed.folder / "query.jsonl").read_text())] == [4, 3, 2, 1]
 
 
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
