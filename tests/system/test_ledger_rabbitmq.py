@@ -5,6 +5,7 @@ import json
 import random
 import uuid
 
+import pika
 import pytest
 from amqp_support import Foreign, ready, settings
 from conftest import all_logs, envelope, eventually, post_log
@@ -269,6 +270,41 @@ def test_what_waits_in_a_queue_without_a_leader_is_not_lost(make_instance, make_
         own_rabbitmq.eval(f"ra:restart_server(quorum_queues, {server})")
         until(client, "they wait still", in_flight=3, unaccounted=0, not_asked=[])
         assert other.depth("flexi.log") == 3
+
+
+def test_a_retry_that_expires_during_a_probe_is_delivered(make_instance, own_rabbitmq):
+    """While RabbitMQ's log is suspended, its timer cannot expire the message before the basic.get does."""
+    queue = "flexi.log.retry.2ms"
+    server = f"{{'{own_rabbitmq.name}_{queue}', node()}}"
+    overview = f"element(2, element(2, ra:local_query({server}, fun rabbit_fifo:overview/1)))"
+    instance = make_instance(settings=settings(own_rabbitmq.url, FLEXI_AMQP_RETRY_DELAY="2ms"))
+    ready(instance.start()).kill()
+    with Foreign(own_rabbitmq.url) as other:
+        channel = other.connection.channel()
+
+        def publish():
+            channel.basic_publish("", queue, json.dumps({"name": "log", "data": "late"}), pika.BasicProperties(message_id=str(uuid.uuid4())))
+
+        def last_index():
+            return own_rabbitmq.eval(f"element(1, ra_log:last_index_term(maps:get(log, hd([S || S = #{{log := _}} <- tuple_to_list(element(2, sys:get_state({server})))]))))")
+
+        def append(command):
+            before = last_index()
+            command()
+            eventually(lambda: last_index() != before, "the command is in the queue's log")
+
+        publish()  # a channel's first message registers it, which needs the log
+        eventually(lambda: other.depth("flexi.log") == 1 and own_rabbitmq.eval(f"maps:get(num_messages, {overview})") == "0", "it is forwarded")
+        own_rabbitmq.eval("sys:suspend(ra_log_wal)")
+        try:
+            append(publish)
+            get = 'rabbit_fifo:make_checkout({<<"1">>, self()}, {dequeue, unsettled}, #{})'
+            append(lambda: own_rabbitmq.eval(f"timer:sleep(3), spawn(fun() -> ra:process_command({server}, {get}) end)"))
+        finally:
+            own_rabbitmq.eval("sys:resume(ra_log_wal)")
+        eventually(lambda: own_rabbitmq.eval(f"maps:get(num_discarded, {overview})") == "1", "it is stranded")
+        with ready(instance.start()).client() as client:
+            eventually(lambda: len(all_logs(client)) == 2, "both are stored")
 
 
 def test_the_spool_is_in_the_ledger(make_instance, make_gate, vhost, unique):

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How full the queues are.
+#include <algorithm>
 #include <boost/asio/redirect_error.hpp>
 
 #include "core/request.hpp"
@@ -13,7 +14,9 @@ using core::Result;
 
 namespace {
 
-constexpr std::uint16_t kCountChannel = 1, kProofChannel = 2;
+constexpr std::uint16_t kCountChannel = 1, kProofChannel = 2, kWakeChannel = 3;
+constexpr std::chrono::milliseconds kCountTimeout{250};  ///< RabbitMQ's; after it, a count comes from old statistics
+constexpr int kMaxWakesPerProbe = 8;
 
 core::awaitable<Result<void>> count_all(Connection& connection, std::vector<QueueDepth>& queues) {
   for (auto& depth : queues) {
@@ -54,6 +57,31 @@ class Proof final : public ChannelUser {
   std::size_t answered_ = 0;
 };
 
+/// A message that arrived after the count may have expired in the basic.get. RabbitMQ does not forward it then until the queue's next other command.
+void note_late_probes(const Shared& shared, const std::vector<QueueDepth*>& probed, std::chrono::steady_clock::time_point counted_at) {
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto* depth : probed) {
+    if (depth->role != QueueDepth::Role::retry) continue;
+    const auto& work = *std::ranges::find(shared.topology.works(), depth->action, &WorkQueue::action);
+    const auto step = static_cast<std::size_t>(std::ranges::find(work.retry, depth->queue) - work.retry.begin());
+    if (now - counted_at >= std::min(kCountTimeout, work.delays.at(step) / 2)) shared.probed_late.emplace(depth->queue, now);
+  }
+}
+
+/// Subscribing is such a command. A message that it takes goes back with the connection. After a failure, the next probe continues.
+core::awaitable<void> wake_retry_queues(Connection& connection, const Shared& shared, ChannelUser& user) {
+  auto& queues = shared.probed_late;
+  if (queues.empty() || connection.over()) co_return;
+  if (!co_await connection.open_channel(kWakeChannel, &user)) co_return;
+  amqp_basic_qos_t qos{.prefetch_count = 1};
+  if (!co_await connection.call(kWakeChannel, AMQP_BASIC_QOS_METHOD, &qos)) co_return;
+  for (int count = 0; count < kMaxWakesPerProbe && !queues.empty() && connection.is_open(kWakeChannel); ++count) {
+    const auto queue = queues.extract(std::ranges::min_element(queues, {}, [](auto& entry) { return entry.second; })).key();
+    amqp_basic_consume_t consume{.queue = bytes_of(queue), .consumer_tag = bytes_of(queue), .arguments = amqp_empty_table};
+    if (!co_await connection.call(kWakeChannel, AMQP_BASIC_CONSUME_METHOD, &consume)) queues.emplace(queue, std::chrono::steady_clock::now());
+  }
+}
+
 }  // namespace
 
 core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(core::CallContext context) {
@@ -70,17 +98,20 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
     return work && work->order != Order::none && depth.role == QueueDepth::Role::work;
   };
   std::vector<QueueDepth*> silent;
+  std::chrono::steady_clock::time_point counted_at;
   for (bool counted = false; !counted || !silent.empty();) {
     Visit visit(executor_, shared_, context);
     Result<void> asked = co_await visit.connection.open();
     server_version_ = visit.connection.version();
     if (asked && !counted) {
+      counted_at = std::chrono::steady_clock::now();
       asked = co_await count_all(visit.connection, all);
       for (auto& depth : all)
         if (depth.exists && depth.messages == 0 && depth.consumers == 0 && core::may_wait(depth.action) && !keeps_order(depth)) silent.push_back(&depth);
     }
     Proof proof(executor_);
     const auto answered = asked && !silent.empty() ? co_await proof.ask(visit.connection, silent) : 0;
+    note_late_probes(shared_, silent, counted_at);
     if (asked && answered < silent.size()) {
       auto& closed = visit.connection.closed();
       if (closed && closed->method == AMQP_BASIC_GET_METHOD) silent[answered]->known = false;
@@ -89,6 +120,9 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
     } else {
       silent.clear();
     }
+    for (const auto& depth : all)
+      if (!depth.known) shared_.probed_late.erase(depth.queue);  // a new leader forwards its messages
+    if (asked) co_await wake_retry_queues(visit.connection, shared_, proof);
     co_await visit.connection.finish();
     if (!asked) co_return asked.error();
     counted = true;

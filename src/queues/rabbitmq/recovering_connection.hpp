@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <mutex>
 #include <random>
 #include <set>
@@ -44,6 +45,8 @@ struct Shared {
   enum class Declaration { due, running, done };
   std::atomic<Declaration>& first_declaration;
   mutable std::set<Connection*> visits{};  ///< for a look at the queues from outside; on the executor of those who look
+  /// Retry queues in which a probe may have stranded a message, and since when; on the same executor.
+  mutable std::map<std::string, std::chrono::steady_clock::time_point> probed_late{};
 
   void end_visits() const;
   /// How long RabbitMQ may take to notice that a connection is gone.
