@@ -2,6 +2,7 @@
 // How full the queues are.
 #include <algorithm>
 #include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include "core/request.hpp"
 #include "queues/rabbitmq/letters.hpp"
