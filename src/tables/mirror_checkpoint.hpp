@@ -9,17 +9,24 @@
 namespace flexi::tables {
 
 /// The last change that a mirror has applied. A cursor row that is behind it shows that the database has lost commits.
-/// Stored format: "OFFSET WRITER", or empty without a writer.
+/// Stored format: "OFFSET WRITER", or empty without a writer. A second line, if any, has drivers::changes::RowSamples.
 struct MirrorCheckpoint {
   std::int64_t offset = 0;
   std::string writer{};
 
   static MirrorCheckpoint parse(std::string_view text) {
+    text = text.substr(0, text.find('\n'));
     MirrorCheckpoint checkpoint{.writer = std::string(text.substr(text.find(' ') + 1))};
     std::from_chars(text.data(), text.data() + text.size(), checkpoint.offset);
     return checkpoint;
   }
-  std::string str() const { return writer.empty() ? "" : std::to_string(offset) + " " + writer; }
+  static std::string_view samples_of(std::string_view text) {
+    const auto line_end = text.find('\n');
+    return line_end == text.npos ? "" : text.substr(line_end + 1);
+  }
+  std::string str(const std::string& samples) const {
+    return writer.empty() ? "" : std::to_string(offset) + " " + writer + (samples.empty() ? "" : "\n" + samples);
+  }
 };
 
 }  // namespace flexi::tables

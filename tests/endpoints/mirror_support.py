@@ -18,6 +18,7 @@ SELECT indisunique || split_part(pg_get_indexdef(indexrelid), ' USING', 2) FROM 
 SELECT concat_ws(' ', attname, format_type(atttypid, atttypmod), attnotnull, attidentity, pg_get_expr(adbin, adrelid),
                  pg_sequence_last_value(pg_get_serial_sequence(%(t)s, attname)))
 FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) WHERE attrelid = %(t)s::regclass AND quote_ident(attname) = ANY(%(columns)s)"""
+LOST_CHANGES = "may lack earlier changes"
 
 
 class Mirror:

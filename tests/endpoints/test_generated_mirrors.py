@@ -9,7 +9,7 @@ import random
 
 import pytest
 from change_support import logical_server, remedy  # noqa: F401, I001  first: it extends the import path
-from mirror_support import mirror  # noqa: F401
+from mirror_support import LOST_CHANGES, mirror  # noqa: F401
 from random_application import TABLES, Application
 from waiting import eventually
 
@@ -74,6 +74,7 @@ def test_a_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed)
         finally:
             (mirror.folder / "history.sql").write_text(";\n".join(application.history))
 
+        assert LOST_CHANGES not in "".join(application.history)
         assert (equal := mirror.verify()).returncode == 0, equal.stdout + equal.stderr
         table = application.random.choice(application.tables())
         planted = f"DELETE FROM {table} WHERE (tableoid, ctid) = (SELECT tableoid, ctid FROM {table} LIMIT 1)"

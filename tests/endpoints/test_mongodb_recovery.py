@@ -90,7 +90,6 @@ def test_the_stored_formats_of_a_mirror(mongo, databases):
     assert list(cursor) == ["_id", "last_offset"]
     assert owner == {"_id": "t", "owner": flow}
     assert json.loads(table.pop("definition"))["document"] == "document"
-    assert len(bytes.fromhex(table.pop("uuid"))) == 16
     assert table == {"_id": {"collection": "t", "flow": flow}, "writer": cursor["_id"], "id_names": [], "steps_done": 0, "needs_indexes": False}
 
 

@@ -2,6 +2,8 @@
 // Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the same state.
 // Consecutive changes of one kind and collection are one command. In a replica set, only the last command of a delivery waits for the majority.
 // Checkpoint: a JSON object that has, for each collection, the fields that its _id is made of, and under "$cursor" that of MirrorCursor.
+//   "$uuid:COLLECTION" has that collection's UUID.
+#include <map>
 #include <set>
 #include <utility>
 
@@ -17,6 +19,8 @@ using core::Result;
 
 namespace {
 
+constexpr std::string_view kUuidPrefix = "$uuid:";
+
 class ChangeDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   ChangeDestination(Address address, WriteOptions options)
@@ -31,6 +35,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     if (!saved.parse(checkpoint)) return core::ok();
     for (const auto& member : saved.members()) {
       if (member.name == "$cursor") cursor_.resume(member.text);
+      else if (member.name.starts_with(kUuidPrefix)) uuids_[std::string(member.name.substr(kUuidPrefix.size()))] = member.text;
       else builder_.keys()[std::string(member.name)] = member.text;
     }
     return core::ok();
@@ -40,6 +45,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     runtime::JsonWriter json;
     json.begin_object();
     for (const auto& [collection, key] : builder_.keys()) json.field(collection, key);
+    for (const auto& [collection, uuid] : uuids_) json.field(std::string(kUuidPrefix) + collection, uuid);
     return json.field("$cursor", cursor_.checkpoint()).end_object().take();
   }
 
@@ -76,6 +82,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
           .address = address_,
           .options = options_,
           .warn = warning_sink(),
+          .uuids = uuids_,
           .action = std::string(delivery.action),
           .writer = std::string(delivery.writer)});
       FLEXI_TRY(mirrors_->load(cursor_.writer()));
@@ -147,10 +154,21 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
       if (!can_retry) refusal = classify(operations[done], written.failure->view());
       else if (std::chrono::steady_clock::now() > deadline) break;
     }
+    FLEXI_TRY(check_undefined_collections(operations.first(done)));
     FLEXI_TRY(done == 0 ? core::ok() : confirm(operations[done - 1]));
     for (auto& operation : operations.first(done)) operation.outgoing->stored = true;
     if (refusal && refusal->kind != core::ErrorKind::invalid_argument) return *refusal;
     if (refusal) operations[done].outgoing->reject(std::move(*refusal));
+    return core::ok();
+  }
+
+  Result<void> check_undefined_collections(std::span<const Operation> written) {
+    std::set<const MirroredTable*> checked;
+    for (const auto& operation : written) {
+      if (!operation.table->definition.columns.empty() || !checked.insert(operation.table).second) continue;
+      if (operation.mark.snapshot != 0) uuids_.erase(operation.table->collection);
+      if (const auto found = mirrors_->check_identity(*operation.table); !found && !connection_->is_denied()) return found.error();
+    }
     return core::ok();
   }
 
@@ -218,6 +236,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
   MirrorCursor cursor_;
   LongCommands long_commands_;
   std::set<std::string> unvalidated_;
+  std::map<std::string, std::string> uuids_;
   std::unique_ptr<Connection> connection_;
   std::optional<Upserter> upserter_;
   std::optional<Mirrors> mirrors_;

@@ -41,21 +41,28 @@ Result<void> Mirrors::claim_if_empty(const MirroredTable& table) {
   return save_ownership(context_.connection, table.collection, ownership, claimed);
 }
 
-Result<void> Mirrors::check_exists(MirroredTable& table) {
-  if (table.definition.columns.empty()) return core::ok();
+Result<bool> Mirrors::check_identity(const MirroredTable& table) {
   FLEXI_TRY(const auto listed, list_collections(context_.connection, table.collection));
-  const auto name = context_.address.name_of(table.collection);
-  if (listed.empty())
-    return core::unavailable(name + " was dropped or renamed in the mirror. Changes wait until you rename it back, or create it and take a new snapshot "
-                                    "(`mirror --snapshot` or `sources reset --table`)");
+  if (listed.empty()) return false;
   const auto& uuid = listed.begin()->second.uuid;
-  if (uuid.empty() || uuid == table.uuid) return core::ok();
-  if (!table.uuid.empty()) context_.warn(name + " was restored or replaced in the mirror, and may lack earlier changes. Compare it with `flexiconnect verify`");
-  table.uuid = uuid;
-  return save_table(context_.connection, table, context_.writer);
+  const auto former = std::exchange(context_.uuids[table.collection], uuid);
+  if (!former.empty() && !uuid.empty() && former != uuid)
+    context_.warn(context_.address.name_of(table.collection) +
+                  " was restored or replaced in the mirror, and may lack earlier changes. Compare it with `flexiconnect verify`");
+  return true;
+}
+
+Result<void> Mirrors::check_exists(const MirroredTable& table) {
+  if (table.definition.columns.empty()) return core::ok();
+  FLEXI_TRY(const bool exists, check_identity(table));
+  if (exists) return core::ok();
+  return core::unavailable(context_.address.name_of(table.collection) +
+                           " was dropped or renamed in the mirror. Changes wait until you rename it back, or create it and take a new snapshot "
+                           "(`mirror --snapshot` or `sources reset --table`)");
 }
 
 Result<void> Mirrors::clear(const MirroredTable& table) {
+  context_.uuids.erase(table.collection);
   FLEXI_TRY(const auto any, find_id(context_.connection, table.collection, {}));
   FLEXI_TRY(const auto ownership, load_ownership(context_.connection, table.collection));
   auto claimed = ownership;
@@ -91,7 +98,6 @@ Result<void> Mirrors::define(const ControlEvent& event) {
   FLEXI_TRY(event.kind == ControlEvent::Kind::snapshot ? clear(table) : claim_if_empty(table));
   FLEXI_TRY(const auto any, find_id(context_.connection, table.collection, {}));
   MirroredTable defined{.collection = table.collection, .flow = table.flow, .definition = next, .needs_indexes = !indexes_of(next).empty()};
-  if (event.kind == ControlEvent::Kind::alter) defined.uuid = table.uuid;
   if (any && !table.definition.columns.empty()) {
     FLEXI_TRY(defined.id_names, kept_id_names(table, event));
     // At a snapshot the table may be another, whose column numbers mean something else.

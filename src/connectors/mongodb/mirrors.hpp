@@ -23,6 +23,7 @@ class Mirrors {
     const Address& address;
     const WriteOptions& options;
     const drivers::WarningReporter::Warn& warn;
+    std::map<std::string, std::string>& uuids;  ///< of each collection, as seen since its last snapshot or truncate
     std::string action, writer;
   };
   explicit Mirrors(Context context) : context_(std::move(context)) {}
@@ -31,8 +32,10 @@ class Mirrors {
   /// The table that a change names. Without a control event, it has no definition.
   core::Result<MirroredTable*> find(const std::string& schema, const std::string& table);
   core::Result<void> apply(const tables::ControlEvent& event);
-  /// A write would create a dropped or renamed collection again, without its earlier documents. One that was replaced causes a warning.
-  core::Result<void> check_exists(MirroredTable& table);
+  /// A write would create a dropped or renamed collection again, without its earlier documents.
+  core::Result<void> check_exists(const MirroredTable& table);
+  /// Warns if the collection was replaced. For a table without a definition, it follows the writes, which create the collection. @return whether it exists
+  core::Result<bool> check_identity(const MirroredTable& table);
   /// Empties its collection, as far as the options allow.
   core::Result<void> clear(const MirroredTable& table);
   /// A looked-up document may be ahead of the others, and so violate a unique index for a while. If the failure names a copied one, this drops it

@@ -42,8 +42,7 @@ const Guarantee kSourceGuarantee{
 const Guarantee kDestinationGuarantee{
     .delivery = "once, by `_id` or the upsert key",
     .conditions = {
-        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, and with `create=yes` "
-        "a replaced collection.",
+        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, and a replaced collection.",
     }};
 
 }  // namespace

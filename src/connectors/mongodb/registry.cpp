@@ -18,8 +18,7 @@ Result<MirroredTable> read_mirrored_table(View stored) {
   MirroredTable table{.collection = std::string(stored["_id"]["collection"].bytes()),
                       .flow = std::string(stored["_id"]["flow"].bytes()),
                       .steps_done = stored["steps_done"].integer(),
-                      .needs_indexes = stored["needs_indexes"].integer() != 0,
-                      .uuid = std::string(stored["uuid"].bytes())};
+                      .needs_indexes = stored["needs_indexes"].integer() != 0};
   FLEXI_TRY(table.definition, tables::Schema::parse(stored["definition"].bytes()));
   for (const auto pair : stored["id_names"].view().documents()) table.id_names.emplace(pair["column"].bytes(), pair["field"].bytes());
   return table;
@@ -54,7 +53,7 @@ Result<void> save_table(Connection& connection, const MirroredTable& table, cons
   Document names, stored, entry;
   for (const auto& [column, field] : table.id_names) names.document(names.next_index(), Document().text("column", column).text("field", field));
   stored.text("writer", writer).text("definition", table.definition.str()).array("id_names", names);
-  stored.int64("steps_done", table.steps_done).boolean("needs_indexes", table.needs_indexes).text("uuid", table.uuid);
+  stored.int64("steps_done", table.steps_done).boolean("needs_indexes", table.needs_indexes);
   entry.document("q", definition_filter(table.collection, table.flow)).document("u", stored).boolean("upsert", true);
   FLEXI_TRY(connection.write_all(update_command(kDefinitionCollection, entry)));
   return core::ok();

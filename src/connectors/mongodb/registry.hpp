@@ -21,7 +21,6 @@ struct MirroredTable {
   std::map<std::string, std::string> id_names{};
   std::int64_t steps_done = 0;  ///< of the migration to the next definition
   bool needs_indexes = false;
-  std::string uuid{};  ///< of the collection that has the changes since the last snapshot; empty: unknown
 };
 
 core::Result<MirroredTable> load_table(Connection& connection, const std::string& collection, const std::string& flow);

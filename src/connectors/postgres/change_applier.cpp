@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/refusal.hpp"
+#include "connectors/postgres/sample_reader.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -41,6 +42,7 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   obstacle_ = {};
   last_mirror_ = nullptr;
   checked_snapshots_.clear();
+  warnings_.samples().begin(cursor_ && !triggers_.fires_any() && options_.clear.own != "no");
   // A column may have been altered, and a cast to its former type would change values.
   if (start > described_at_ + kDefinitionLifetime) {
     mirrors_.clear();
@@ -60,7 +62,24 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
     break;  // the changes before the one that needs a new table or column still apply
   }
   FLEXI_TRY(flush_all());
+  FLEXI_TRY(take_samples());
   return count;
+}
+
+Result<void> ChangeApplier::check_sample(const Mirror& mirror, const ChangeEvent& event, const core::Outgoing& outgoing) {
+  if (!warnings_.samples().note(mirror.name, event, outgoing)) return core::ok();
+  return warnings_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kStatementTimeout));
+}
+
+Result<void> ChangeApplier::take_samples() {
+  for (const auto* outgoing : warnings_.samples().last_changes()) {
+    FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
+    FLEXI_TRY(const auto* mirror, mirror_of(*event));
+    FLEXI_TRY(converter_.convert(*event, *mirror));
+    auto query = sample_query(mirror->scope, converter_.change().target, converter_.change().row);
+    FLEXI_TRY(warnings_.samples().take(mirror->name, sample_reader(*home_.connection, *mirror, kStatementTimeout), std::move(query)));
+  }
+  return core::ok();
 }
 
 Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
@@ -75,6 +94,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
   FLEXI_TRY(check_source(*mirror, event->mark));
   if (event->kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
   FLEXI_TRY(converter_.convert(*event, *mirror));
+  FLEXI_TRY(check_sample(*mirror, *event, outgoing));
   const bool removes = event->kind == ChangeEvent::Kind::remove;
   FLEXI_TRY(removes || event->unchanged.empty() ? enqueue(*mirror, removes ? Operation::remove : write_operation(*mirror, is_snapshot_row(outgoing)))
                                                 : update_partly(*mirror, event->is_insert));
@@ -83,6 +103,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
 
 Result<bool> ChangeApplier::truncate(const Mirror& mirror) {
   obstacle_.table = mirror.name;
+  warnings_.samples().forget(mirror.name);
   if (options_.create) return false;  // the migrator knows who owns it
   FLEXI_TRY(flush(mirror));
   if (!mirror.is_referenced || triggers_.fires_all()) {
@@ -135,6 +156,7 @@ Result<void> ChangeApplier::add_keyless(const drivers::changes::KeylessChange& c
   const auto& event = inserts ? change.after : change.before;
   FLEXI_TRY(const auto* found, mirror_of(event));
   const auto& mirror = *found;
+  warnings_.samples().forget(mirror.name);
   FLEXI_TRY(converter_.convert(event, mirror));
   FLEXI_TRY(change.snapshot_lsn.empty() || is_replay || mirror.is_defined ? core::ok() : check_keyless_snapshot(mirror, change.snapshot_lsn));
   if (inserts) return enqueue(mirror, write_operation(mirror, options_.create));

@@ -45,6 +45,8 @@ class ChangeApplier {
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
   core::Result<void> check_source(const Mirror& mirror, drivers::changes::SourceMark mark);
+  core::Result<void> check_sample(const Mirror& mirror, const drivers::changes::ChangeEvent& event, const core::Outgoing& outgoing);
+  core::Result<void> take_samples();
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
   core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, bool is_replay);
   core::Result<const Mirror*> mirror_of(const drivers::changes::ChangeEvent& event);

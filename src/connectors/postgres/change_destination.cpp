@@ -39,10 +39,11 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
+    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
-  std::string checkpoint() const override { return applied_.str(); }
+  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
 
   Result<void> deliver(const core::Delivery& delivery) override {
     suspects_record_ = false;
@@ -123,6 +124,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (applier_ && is_continuous && (cursor_ ? cursor_->writer() : "") == writer) return core::ok();
     forget_tables();
     FLEXI_TRY(describe_home());
+    context_.schema = home_.schema;
     if (auto prepared = prepare(writer); !prepared) return about(address_, std::move(prepared).error());
     applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr, change_warnings_);
     return core::ok();
@@ -155,9 +157,11 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
   Result<void> store(std::span<core::Outgoing> records) {
+    if (cursor_ && !records.empty() && cursor_->covers(records.front())) change_warnings_.samples().clear();
     for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1)) mark_stored(records.front());
     if (!records.empty() && records.front().is_control) {
       FLEXI_TRY(auto event, tables::ControlEvent::of(records.front()));
+      if (event.kind != tables::ControlEvent::Kind::settled) change_warnings_.samples().forget(context_.quoted_name_of(event.definition));
       return start_migration(&records.front(), [event = std::move(event)](Migrator& migrator) { return migrator.apply(event); });
     }
     while (!records.empty()) {
@@ -210,7 +214,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     DdlSession session(*home_.connection);
     FLEXI_TRY(home_.connection->run(DdlSession::kSettings, kTimeLimit));
     FLEXI_TRY(context_.ignores_foreign_keys, session.is_true("current_setting('session_replication_role') = 'replica'"));
-    FLEXI_TRY(auto registry, TableRegistry::open(session, context_.schema = home_.schema));
+    FLEXI_TRY(auto registry, TableRegistry::open(session, context_.schema));
     Migrator migrator(session, std::move(registry), context_);
     FLEXI_TRY(work(migrator));
     FLEXI_TRY(session.run("COMMIT"));
@@ -259,6 +263,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (!connection.is_broken()) {
       FLEXI_TRY(connection.run(applied ? "COMMIT" : "ROLLBACK", kTimeLimit));
     }
+    if (applied) change_warnings_.samples().commit();
     return applied;
   }
 

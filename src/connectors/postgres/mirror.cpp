@@ -13,7 +13,7 @@ constexpr const char* kSelectMirror = R"(
 SELECT attname::text, conname::text, EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2'),
        EXISTS (SELECT FROM pg_constraint WHERE conrelid <> c.oid AND confrelid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid))),
        (SELECT count(*) FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE (indisunique OR indisexclusion) AND NOT i.relispartition
-        AND indrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)))), relname::text
+        AND indrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)))), relname::text, has_table_privilege(c.oid, 'SELECT')
 FROM pg_class c LEFT JOIN pg_constraint ON conrelid = c.oid AND contype = 'p' LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = ANY(conkey)
 WHERE c.oid = $1::oid)";
 
@@ -31,6 +31,7 @@ core::Result<Mirror> Mirror::describe(TableAddress address, pg::BlockingConnecti
   mirror.has_update_rules = rows.integer(0, 2) != 0;
   mirror.is_referenced = rows.integer(0, 3) != 0;
   mirror.unique_indexes = rows.integer(0, 4);
+  mirror.is_readable = rows.integer(0, 6) != 0;
   const auto& table = mirror.definition;
   mirror.name = pg::quoted_name(table.schema) + "." + pg::quoted_name(rows.text(0, 5));
   mirror.takes_copy = table.stores_rows() && !table.has_row_security;

@@ -17,6 +17,7 @@ struct Mirror {
   bool has_update_rules = false;  ///< they rule out ON CONFLICT, even if they do not fire
   bool is_referenced = false;  ///< by a foreign key, which rules out TRUNCATE even if it is not enforced
   bool takes_copy = false;
+  bool is_readable = false;  ///< the role may select all its columns
   std::int64_t unique_indexes = 0;  ///< with exclusion constraints, and those of single partitions
   bool is_defined = false;  ///< a control event has defined it
   std::string document{};   ///< tables::Schema::document of that definition, if it has this column

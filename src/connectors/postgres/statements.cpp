@@ -157,4 +157,12 @@ std::string conflict_query(const TableAddress& address, const Target& target, Co
          ")::text <> ROW(" + given + ")::text LIMIT 1";
 }
 
+std::string sample_query(const std::string& scope, const Target& target, const Row& row) {
+  const auto key = list_of(target.key, [&row](auto& column, auto&&) {
+    const auto& cell = row.cells.at(static_cast<std::size_t>(std::ranges::find(row.columns, &column) - row.columns.begin()));
+    return converted((cell ? quoted_literal(*cell) : "NULL") + "::text", column);
+  });
+  return "SELECT hashtextextended(ROW(" + names_of(row.columns) + ")::text, 0) FROM " + scope + " WHERE (" + names_of(target.key) + ") = (" + key + ") ORDER BY 1";
+}
+
 }  // namespace flexi::connectors::postgres

@@ -40,6 +40,8 @@ std::string keyless_statement(const std::string& scope, Columns before, Columns 
 std::string missing_query(const TableAddress& address, const Target& target, Columns columns);
 /// Returns a row if the table has one of the ids with other values.
 std::string conflict_query(const TableAddress& address, const Target& target, Columns columns);
+/// A digest of the stored values of that row's columns. It has no parameters.
+std::string sample_query(const std::string& scope, const Target& target, const Row& row);
 /// Converts a text expression to the column's type, without truncating it.
 std::string converted(const std::string& expression, const Column& column);
 

@@ -9,6 +9,7 @@
 #include "connectors/sqlite/converter.hpp"
 #include "connectors/sqlite/destination.hpp"
 #include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/sample_reader.hpp"
 #include "connectors/sqlite/table_writer.hpp"
 #include "drivers/changes/change_event.hpp"
 #include "drivers/changes/foreign_values.hpp"
@@ -36,6 +37,7 @@ class ChangeApplier final : public Applier {
     label_ = delivery.label;
     writer_name_ = delivery.writer;
     mirrors_.clear();  // another flow may have changed who owns or writes them
+    warnings_.samples().begin(!writer_name_.empty() && options_.clear.own != "no");
     return core::ok();
   }
 
@@ -48,6 +50,17 @@ class ChangeApplier final : public Applier {
     error.message.insert(0, "table " + table_name_ + ": ");
     if (options_.create) error.kind = core::ErrorKind::unavailable;
     return error;
+  }
+
+  Result<void> finish() override {
+    for (const auto* outgoing : warnings_.samples().last_changes()) {
+      FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
+      FLEXI_TRY(auto* mirror, mirror_of(*event, *outgoing));
+      FLEXI_TRY(convert(*event, *mirror));
+      FLEXI_TRY(auto query, mirror->writer.sample_query(key_));
+      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()), std::move(query)));
+    }
+    return core::ok();
   }
 
  private:
@@ -71,6 +84,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(const auto event, tables::ControlEvent::of(outgoing));
     if (event.kind == tables::ControlEvent::Kind::settled) return core::ok();
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
+    warnings_.samples().forget(table_name_);
     mirrors_.clear();
     return fit_table_to_source(session_, options_, table_name_, event, action_);
   }
@@ -104,6 +118,9 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
     FLEXI_TRY(convert(event, *mirror));
+    if (warnings_.samples().note(table_name_, event, outgoing)) {
+      FLEXI_TRY(warnings_.samples().check(table_name_, sample_reader(session_, mirror->writer.table())));
+    }
     if (event.kind == ChangeEvent::Kind::remove) return mirror->writer.remove(key_);
     if (!event.is_document) return mirror->writer.upsert(key_);
     FLEXI_TRY(mirror->writer.remove(key_));  // a field that the document lacks resets its column
@@ -124,6 +141,7 @@ class ChangeApplier final : public Applier {
 
   Result<void> truncate(Mirror& mirror) {
     if (options_.clear.never_clears()) return core::ok();
+    warnings_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, has_rows(session_, table_name_));
       FLEXI_TRY(tables::claim_table("it", tables::owner_name(action_, mirror.entry.definition), !is_filled, options_.clear, mirror.entry.ownership));
@@ -135,6 +153,7 @@ class ChangeApplier final : public Applier {
   Result<void> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     const bool has_before = change.before.kind != ChangeEvent::Kind::none;
     FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after, outgoing));
+    warnings_.samples().forget(table_name_);
     if (writer_name_.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && (!options_.create || mirror->entry.definition.columns.empty())) {
       FLEXI_TRY(check_first_snapshot(change.snapshot_lsn));

@@ -28,10 +28,11 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_.str(); }
+  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
+    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
@@ -114,6 +115,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     const auto deadline = std::chrono::steady_clock::now() + kTimeSlice;
     std::size_t count = 0, duplicates = 0;
     while (count < records.size() && cursor.covers(records[count])) ++count;
+    if (count > 0) change_warnings_.samples().clear();
     for (; count < records.size() && (count == 0 || std::chrono::steady_clock::now() < deadline); ++count) {
       auto outcome = applier_->apply(records[count]);
       if (!outcome) return std::optional(Failure{.index = count, .error = std::move(outcome).error()});
@@ -122,11 +124,13 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
         warn_once(address_.name + ": a trigger or constraint has dropped a row, which counts as delivered (to get a dead letter, replace IGNORE with ABORT)");
       cursor.pass(records[count]);
     }
+    FLEXI_TRY(applier_->finish());
     FLEXI_TRY(delivery.writer.empty() ? core::ok() : save_cursor(delivery.writer, cursor));
     if (auto committed = session_->execute("COMMIT"); !committed) {
       committed.error().sent = core::Sent::maybe;
       return committed.error();
     }
+    change_warnings_.samples().commit();
     for (auto& outgoing : records.first(count)) outgoing.stored = true;
     skipped_records_ += duplicates;
     applied_.offset = cursor.last_offset;

@@ -26,6 +26,8 @@ class Applier {
   virtual core::Result<void> begin(const core::Delivery& delivery) = 0;
   /// @return invalid_argument for a dead letter; any other error makes the record wait
   virtual core::Result<Outcome> apply(const core::Outgoing& outgoing) = 0;
+  /// Precedes the commit. An error makes the records wait.
+  virtual core::Result<void> finish() { return core::ok(); }
 };
 
 std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options);

@@ -117,4 +117,13 @@ Result<bool> TableWriter::remove_one() {
   return core::not_found("its columns hide the row id: give the source table a primary key");
 }
 
+Result<std::string> TableWriter::sample_query(const Columns& key) {
+  std::string literals;
+  for (const auto* column : key) {
+    FLEXI_TRY(const auto quoted, session_.texts("SELECT quote(?)", {values_.at(index_of(column))}));
+    literals.append(literals.empty() ? "" : ", ").append(quoted.at(0));
+  }
+  return "SELECT " + column_list(columns_) + " FROM " + quoted_name(table_.name) + " WHERE (" + column_list(key) + ") = (" + literals + ")";
+}
+
 }  // namespace flexi::connectors::sqlite

@@ -17,6 +17,7 @@
 
 #include "core/result.hpp"
 #include "drivers/changes/change_event.hpp"
+#include "drivers/changes/row_samples.hpp"
 
 namespace flexi::drivers::changes {
 
@@ -37,11 +38,14 @@ class ChangeWarnings {
   /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none: it stays
   core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
                                                        const std::function<core::Result<bool>()>& has_rows) const;
+  RowSamples& samples() { return samples_; }
+  const RowSamples& samples() const { return samples_; }
 
  private:
   const std::function<void(const std::string&)> warn_;
   std::map<std::string, bool> has_text_ids_;  ///< by table, of its first document
   std::set<std::string> mixed_tables_;
+  RowSamples samples_{warn_};
 };
 
 }  // namespace flexi::drivers::changes

@@ -10,6 +10,7 @@
 #include "connectors/mysql/write/applier.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
 #include "connectors/mysql/write/registry.hpp"
+#include "connectors/mysql/write/sample_reader.hpp"
 #include "connectors/mysql/write/table_writer.hpp"
 #include "drivers/changes/foreign_values.hpp"
 #include "drivers/changes/row_object.hpp"
@@ -41,6 +42,7 @@ class ChangeApplier final : public Applier {
 
   Result<std::size_t> prepare(std::span<const core::Outgoing> records) override {
     mirrors_.clear();
+    warnings_.samples().begin(!delivery_.writer.empty() && options_.triggers != "all" && options_.clear.own != "no");
     return records.size();
   }
 
@@ -56,7 +58,8 @@ class ChangeApplier final : public Applier {
     for (auto& entry : mirrors_) {
       FLEXI_TRY(entry.second.writer.flush());
     }
-    return core::ok();
+    FLEXI_TRY(session_.finish_write());
+    return take_samples();
   }
 
   bool rejects(const core::Error& error) const override { return error.kind == core::ErrorKind::invalid_argument && (!options_.create || table_name_.empty()); }
@@ -83,6 +86,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(const auto event, tables::ControlEvent::of(outgoing));
     if (event.kind == tables::ControlEvent::Kind::settled) return Outcome::queued;
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
+    warnings_.samples().forget(table_name_);
     FLEXI_TRY(fit_table_to_source(session_, options_, table_name_, event, delivery_.action));
     return Outcome::committed;
   }
@@ -117,9 +121,26 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return is_first ? truncate(*mirror) : Outcome::postponed;
     FLEXI_TRY(convert(event, *mirror));
+    FLEXI_TRY(check_sample(*mirror, event, outgoing));
     auto& writer = mirror->writer;
     FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_) : event.unchanged.empty() ? writer.write(row_) : writer.write_partial(row_));
     return Outcome::queued;
+  }
+
+  Result<void> check_sample(const Mirror& mirror, const ChangeEvent& event, const core::Outgoing& outgoing) {
+    if (!warnings_.samples().note(table_name_, event, outgoing)) return core::ok();
+    FLEXI_TRY(session_.finish_write());
+    return warnings_.samples().check(table_name_, sample_reader(session_, mirror.table));
+  }
+
+  Result<void> take_samples() {
+    for (const auto* outgoing : warnings_.samples().last_changes()) {
+      FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
+      FLEXI_TRY(auto* mirror, mirror_of(*event));
+      FLEXI_TRY(convert(*event, *mirror));
+      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->table), mirror->writer.sample_query(row_)));
+    }
+    return core::ok();
   }
 
   Result<void> check_source(Mirror& mirror, SourceMark mark) {
@@ -138,6 +159,7 @@ class ChangeApplier final : public Applier {
 
   Result<Outcome> truncate(Mirror& mirror) {
     if (options_.clear.never_clears()) return Outcome::queued;
+    warnings_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, session_.has_rows(table_name_));
       FLEXI_TRY(tables::claim_table("it", tables::owner_name(delivery_.action, mirror.entry.definition), !is_filled, options_.clear, mirror.entry.ownership));
@@ -150,6 +172,7 @@ class ChangeApplier final : public Applier {
   Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change) {
     const bool has_before = change.before.kind != ChangeEvent::Kind::none;
     FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after));
+    warnings_.samples().forget(table_name_);
     if (delivery_.writer.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && mirror->entry.definition.columns.empty() && mirror->checked_snapshot != change.snapshot_lsn) {
       FLEXI_TRY(mirror->writer.flush());

@@ -31,10 +31,11 @@ class TableDestination final : public core::Destination, public drivers::Destina
   std::size_t max_batch_records() const override { return 65'536; }  // each delivery begins with about ten queries
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_.str(); }
+  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
+    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
@@ -104,6 +105,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
       return core::unavailable("the mirror has lost changes that were applied: its database was restored or replaced. Use --restart. In a server, remove the "
                                "destination, add it under another name, and use `flexiconnect sources reset`");
     auto records = delivery.records;
+    if (!records.empty() && cursor_.covers(records.front())) change_warnings_.samples().clear();
     for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1)) records.front().stored = true;
     FLEXI_TRY(store(session, *applier, records));
     FLEXI_TRY(session.execute("DO release_all_locks()"));
@@ -170,6 +172,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
     for (const auto& outgoing : records) cursor_.pass(outgoing);
     FLEXI_TRY(writer_.empty() ? core::ok() : save_cursor(session, writer_, cursor_));
     FLEXI_TRY(session.execute("COMMIT"));
+    change_warnings_.samples().commit();
     for (auto& outgoing : records) outgoing.stored = true;
     skipped_records_ += session.take_skipped_rows();
     applied_.offset = cursor_.last_offset;

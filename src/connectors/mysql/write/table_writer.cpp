@@ -122,6 +122,10 @@ Result<bool> TableWriter::remove_one(const LiteralRow& row) {
   return session_.take_skipped_rows() == 0;
 }
 
+std::string TableWriter::sample_query(const LiteralRow& row) const {
+  return "SELECT " + quoted_names(names_of_columns(row.columns)) + " FROM " + quoted_name(table_.name) + " WHERE " + condition_of(row, key_);
+}
+
 Result<void> TableWriter::flush_if_full() {
   // The server evaluates a DELETE's whole condition for each row.
   constexpr std::size_t kInsertBytes = 128 << 10, kDeleteBytes = 4 << 10;

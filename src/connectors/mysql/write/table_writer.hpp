@@ -30,6 +30,8 @@ class TableWriter {
   /// Deletes one row that equals it. @return whether there was one
   core::Result<bool> remove_one(const LiteralRow& row);
   core::Result<void> flush();
+  /// Selects the stored values of that row's columns.
+  std::string sample_query(const LiteralRow& row) const;
 
  private:
   bool needs_exact_match(const Column& column) const;

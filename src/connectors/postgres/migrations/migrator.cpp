@@ -70,6 +70,16 @@ Result<void> add_parent_columns(DdlSession& session, const std::string& child, c
 
 }  // namespace
 
+std::pair<std::string, std::string> Migrator::Context::name_of(const Schema& source) const {
+  if (!table.empty()) return {schema, table};
+  return {source.schema.empty() ? "public" : source.schema, source.table};
+}
+
+std::string Migrator::Context::quoted_name_of(const Schema& source) const {
+  const auto name = name_of(source);
+  return quoted_name(name.first) + "." + quoted_name(name.second);
+}
+
 Result<void> Migrator::apply(const ControlEvent& event) { return event.kind == ControlEvent::Kind::settled ? settle(event.definition) : define(event); }
 
 Result<MirroredTable> Migrator::find(const std::string& name) {
@@ -121,12 +131,12 @@ Result<void> Migrator::define(const ControlEvent& event) {
   using Rows = TableMigration::Rows;
   const bool is_renamed = !context_.table.empty();
   const auto& source = event.definition;
-  const auto schema = is_renamed ? context_.schema : source.schema.empty() ? "public" : source.schema, name = is_renamed ? context_.table : source.table;
+  const auto [schema, name] = context_.name_of(source);
   FLEXI_TRY(const auto wanted, translate(source, schema, name, is_renamed));
   FLEXI_TRY(create_prerequisites(session_, wanted));
   context_.refused_statements.clear();
 
-  MirroredTable table{.name = quoted_name(schema) + "." + quoted_name(name), .flow = tables::owner_name(context_.action, source)};
+  MirroredTable table{.name = context_.quoted_name_of(source), .flow = tables::owner_name(context_.action, source)};
   const auto select_stored = [&] { return registry_.select("name = $1::text AND flow = $2::text", {pg::text(table.name), pg::text(table.flow)}); };
   FLEXI_TRY(auto stored, select_stored());
   if (stored.empty()) {

@@ -16,6 +16,10 @@ class Migrator {
     tables::ClearOptions clear;
     bool ignores_foreign_keys = false;  ///< otherwise they would refuse changes, and are not created
     std::set<std::string> refused_statements{};  ///< not tried again until a definition changes
+
+    /// The schema and name of the table that mirrors it.
+    std::pair<std::string, std::string> name_of(const tables::Schema& source) const;
+    std::string quoted_name_of(const tables::Schema& source) const;
   };
 
   Migrator(DdlSession& session, TableRegistry registry, Context& context) : session_(session), registry_(std::move(registry)), context_(context) {}

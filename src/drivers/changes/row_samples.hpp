@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Detects that one table of an SQL mirror was restored or emptied, which the database's cursor row does not show. Each transaction reads back one row
+// that it has changed in each table, and the next one on that table expects the same result. Unlike a table's id, a row survives VACUUM and dumps.
+//
+// Invariant: a sample shows its table after our last commit. If a commit's outcome was lost, its records come again, and all samples are dropped.
+// Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are decimal.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/destination.hpp"
+#include "core/result.hpp"
+#include "drivers/changes/change_event.hpp"
+
+namespace flexi::drivers::changes {
+
+/// Lifetime/threads: the destination's
+class RowSamples {
+ public:
+  static constexpr std::size_t kMaxStoredBytes = 32 << 10;
+
+  /// A table, within the current transaction.
+  struct Reader {
+    std::uint64_t definition = 0;  ///< a digest of what decides whether a query is valid, and how its values look
+    /// @return a digest of the result; none: the table cannot be sampled
+    std::function<core::Result<std::optional<std::uint64_t>>(const std::string& query)> read{};
+  };
+
+  explicit RowSamples(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
+
+  /// Starts a transaction. @param is_only_writer otherwise nothing is sampled
+  void begin(bool is_only_writer);
+  /// Before each upsert or delete is written. @return whether check() must follow
+  bool note(const std::string& table, const ChangeEvent& event, const core::Outgoing& outgoing);
+  /// Warns if the sampled row has changed. An error is `unavailable`, as in take().
+  core::Result<void> check(const std::string& table, const Reader& reader);
+  /// For each table, the change whose row take() should read, once all are written.
+  std::vector<const core::Outgoing*> last_changes() const;
+  core::Result<void> take(const std::string& table, const Reader& reader, std::string query);
+  void commit();
+
+  /// Before a migration, a truncate or a change without a key.
+  void forget(const std::string& table);
+  void clear() { samples_.clear(); }
+
+  /// The newest samples that fit into kMaxStoredBytes. Empty: there are none.
+  std::string str() const;
+  void resume(std::string_view stored);
+
+ private:
+  struct Sample {
+    std::uint64_t definition = 0, row = 0;
+    std::string query{};
+    std::int64_t sequence = 0;
+  };
+  struct Change {
+    const core::Outgoing* outgoing = nullptr;
+    std::optional<Sample> sample{};
+  };
+
+  const std::function<void(const std::string&)> warn_;
+  std::map<std::string, Sample> samples_;
+  std::map<std::string, Change> changes_;  ///< of the current transaction
+  std::int64_t sequence_ = 0;
+  bool is_enabled_ = false;
+};
+
+}  // namespace flexi::drivers::changes

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A restore of one table of an SQL mirror causes a warning if it loses a change. Maintenance causes none."""
+
+import contextlib
+import json
+import sqlite3
+import uuid
+
+import pytest
+from change_support import Database, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
+from copying import append_lines, kill_behind_a_delivery, run_copy
+from mirror_support import LOST_CHANGES
+from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
+
+KEY = "o'\\\"é$1?"
+TABLE = "CREATE TABLE t (id int, part varchar(20), v decimal(9, 2), own int, PRIMARY KEY (id, part))"
+BACKUP, RELOAD = "CREATE TABLE backup AS SELECT * FROM t", "INSERT INTO t SELECT * FROM backup"
+RESTORES = {"recreated": f"DROP TABLE t; {TABLE}; {RELOAD}", "reloaded": f"DELETE FROM t; {RELOAD}"}
+MAINTENANCE = {
+    "postgres": ["VACUUM FULL t", "ALTER TABLE t ALTER v TYPE decimal(12, 4)"],
+    "mysql": ["OPTIMIZE TABLE t", "ALTER TABLE t MODIFY v decimal(12, 4)"],
+    "sqlite": ["VACUUM"],
+}
+
+
+def change(op, number=0, value=0):
+    key = {"id": number, "part": KEY}
+    return json.dumps({"op": op, "key": key, "after": key | {"v": value}, "source": {"connector": "postgresql", "table": "t"}}).encode()
+
+
+class Target:
+    def __init__(self, engine, database, folder):
+        self.engine, self.database, self.folder = engine, database, folder
+        self.url = database.url("?apply=changes") if database else "sqlite:t.db?apply=changes"
+
+    def sql(self, statements):
+        if self.database:
+            self.database.sql(statements)
+        else:
+            with contextlib.closing(sqlite3.connect(self.folder / "t.db")) as connection:
+                connection.executescript(statements)
+
+    def warnings(self, *changes):
+        append_lines(self.folder / "in.jsonl", changes)
+        return run_copy(self.folder, "in.jsonl", self.url).said.count(LOST_CHANGES)
+
+
+@pytest.fixture(params=MAINTENANCE)
+def target(request, tmp_path):
+    kind, server = (Database, "logical_server") if request.param == "postgres" else (MysqlDatabase, "binlog_server")
+    return Target(request.param, None if request.param == "sqlite" else kind(request.getfixturevalue(server)), tmp_path)
+
+
+@pytest.mark.parametrize("restore", RESTORES)
+def test_a_restore_that_loses_a_change(target, restore):
+    target.sql(TABLE)
+    target.warnings(change("r", 1), change("r", 2))
+    target.sql(BACKUP)
+    for lost in ([change("c", 3)], [change("u", 1, 5)], [change("d", 2)], [change("c", 4), change("d", 9)]):
+        assert target.warnings(*lost) == 0
+        target.sql(RESTORES[restore])
+        assert target.warnings(change("c", 8), change("c", 9)) == 1
+
+
+def test_maintenance_loses_nothing(target):
+    target.sql(TABLE)
+    target.warnings(change("c"))
+    statements = [f"{BACKUP}; {RESTORES['recreated']}", "UPDATE t SET own = 1", "ALTER TABLE t ADD extra int", *MAINTENANCE[target.engine]]
+    for value, statement in enumerate(statements):
+        target.sql(statement)
+        assert target.warnings(change("u", 0, value)) == 0, statement
+    assert target.warnings(change("t")) + target.warnings(change("c"), change("t"), change("c", 1)) == 0
+    target.sql("DELETE FROM t")
+    assert target.warnings(change("r", 2), change("c", 3)) == 0
+
+
+def test_a_shared_table_is_not_checked(target):
+    target.url += "&own=no"
+    target.sql(TABLE)
+    target.warnings(change("c"))
+    target.sql("DELETE FROM t")
+    assert target.warnings(change("c")) == 0
+
+
+def test_a_commit_that_the_journal_missed_is_no_restore(target, tmp_path):
+    target.sql(TABLE)
+    kill_behind_a_delivery(tmp_path, target.url, [change("u", 0, value) for value in range(40)])
+    assert LOST_CHANGES not in (tmp_path / "copy.log").read_text()
+
+
+def test_a_created_table_is_restored_and_repaired(target, shop, tmp_path):
+    def warnings(statement, *flags):
+        shop.sql(statement)
+        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain", *flags).said.count(LOST_CHANGES)
+
+    warnings(f"{TABLE}; INSERT INTO t VALUES (1, 'a')")
+    target.sql(BACKUP)
+    assert warnings("UPDATE t SET v = 1") + warnings("CREATE TABLE other (id int PRIMARY KEY)") == 0
+    target.sql(RESTORES["reloaded"])
+    assert warnings("INSERT INTO t VALUES (2, 'a')") == 1
+    assert warnings("DELETE FROM t", "--restart") + warnings("INSERT INTO t VALUES (3, 'a')") == 0
+
+
+def test_a_collection_without_a_definition_is_replaced(mongo, tmp_path):
+    name = uuid.uuid4().hex
+    for op, is_dropped, warnings in (("c", False, 0), ("c", True, 1), ("c", False, 0), ("r", True, 0)):
+        if is_dropped:
+            mongo.database.drop_collection(name)
+        append_lines(tmp_path / "in.jsonl", [change(op)])
+        assert run_copy(tmp_path, "in.jsonl", mongo.url(name, "apply=changes")).said.count(LOST_CHANGES) == warnings
