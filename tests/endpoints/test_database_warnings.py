@@ -105,6 +105,16 @@ def test_jsonb_drops_a_repeated_member(shop, tmp_path, column, options, count):
         assert run_copy(tmp_path, f"{name}.jsonl", shop.url(f"/t{options}")).said.count("repeats a member's name") == expected
 
 
+@pytest.mark.parametrize(("column", "options", "count"), [("jsonb", "", 1), ("jsonb[]", "", 1), ("json", "", 0), ("jsonb", "&round=yes", 0)])
+def test_jsonb_of_a_mirror_drops_a_repeated_member(pair, column, options, count):
+    pair.source.sql("CREATE TABLE t (id serial PRIMARY KEY, v json)")
+    pair.mirror.sql(f"CREATE TABLE t (id int PRIMARY KEY, v {column})")
+    pair.to += options
+    for name, expected in (("b", 0), ("a", count)):
+        pair.source.sql("INSERT INTO t (v) SELECT %s::json FROM generate_series(1, 2)", f'[{{"a":1,"{name}":2}}]')
+        assert pair.run("--drain").count("repeats a member's name") == expected
+
+
 def test_a_change_waits_at_a_composite_type_that_would_round(pair):
     for database, scale in ((pair.source, 3), (pair.mirror, 2)):
         database.sql(f"CREATE TYPE price AS (n numeric(6,{scale})); CREATE TABLE t (id int PRIMARY KEY, v price)")

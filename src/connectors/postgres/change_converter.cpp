@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 #include "tables/document_key.hpp"
 
 namespace flexi::connectors::postgres {
@@ -92,6 +93,9 @@ Result<void> ChangeConverter::check_limits(const ChangeEvent& event, const Mirro
   for (std::size_t i = 0; i < row.columns.size(); ++i) {
     const auto& column = *row.columns[i];
     const auto& cell = row.cells[i];
+    if (cell && !may_round_ && column.base_type.starts_with("jsonb") && runtime::has_repeated_name(*cell))
+      warnings_.insert("a value repeats a member's name, and the column " + pg::quoted_name(column.name) + " of " + mirror.address.table +
+                       " keeps only the last (use json instead of jsonb, or accept this with ?round=yes)");
     const auto limit = mirror.limits.find(column.name);
     if (!cell || limit == mirror.limits.end() || (may_round_ && limit->second.kind != ValueLimit::Kind::label)) continue;
     const auto value = limit->second.find_misfit(*cell, column);

@@ -49,7 +49,7 @@ core::Result<void> InsertWarnings::prepare(Table& table) {
     auto& state = states_[name] = {.declared_type = column.declared_type, .may_have_sequence = type == "smallint" || type == "integer" || type == "bigint"};
     if (may_round_) continue;
     state.drops_zone = type.ends_with("without time zone");
-    state.drops_members = type == "jsonb";
+    state.drops_members = type.starts_with("jsonb");
     if (const auto found = limits.find(name); found != limits.end() && found->second.kind != ValueLimit::Kind::label) state.limit = found->second;
     else if (column.category == 'D') state.limit = ValueLimit{.kind = ValueLimit::Kind::seconds, .scale = kMaxSecondDigits};
   }

@@ -4,10 +4,10 @@
 #include <simdjson.h>
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <charconv>
 #include <forward_list>
 #include <utility>
-#include <vector>
 
 #include "runtime/text/text_file.hpp"
 
@@ -81,8 +81,8 @@ std::string_view next_json_number(std::string_view json, std::size_t& at) {
 }
 
 bool has_repeated_name(std::string_view json) {
-  std::vector<std::string_view> names;        // of all open objects
-  std::vector<std::ptrdiff_t> object_starts;  // in `names`
+  boost::container::small_vector<std::string_view, 64> names;        // of all open objects
+  boost::container::small_vector<std::ptrdiff_t, 16> object_starts;  // in `names`
   std::forward_list<std::string> unescaped;
   std::string_view last_string;
   for (std::size_t at = 0; at < json.size(); ++at) {
