@@ -47,7 +47,7 @@ class Outbox {
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
 
-  /// @param horizon unless it is 0, row `number` is included if a table shows that it was written since then
+  /// @param horizon unless it is 0, row `number` is included if it was written since then or, where that is hidden, if there are later rows
   core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler, std::int64_t horizon = 0);
   core::Result<void> read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler);
   /// The highest number up to `limit` whose row was committed before `horizon`.

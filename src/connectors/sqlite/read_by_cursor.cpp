@@ -121,7 +121,25 @@ class CursorReader {
                             " have changed, so all of them are read again");
       position_.ties = {};
       position_.hashes.clear();
+    } else if (position_.storage == Value::Class::integer) {
+      FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
+      return has_reached ? core::ok() : warn_if_any_row(session, " < ");
     }
+    return core::ok();
+  }
+
+  Result<bool> has_any_row(Session& session, const std::string& comparison) {
+    FLEXI_TRY(auto rows, select(session, comparison));
+    return rows.step();
+  }
+
+  /// A restore within the same file looks like an update or a delete of the last row read.
+  Result<void> warn_if_any_row(Session& session, const std::string& comparison) {
+    FLEXI_TRY(const bool is_suspect, has_warned_of_change_ ? false : has_any_row(session, comparison));
+    if (!is_suspect) return core::ok();
+    has_warned_of_change_ = true;
+    intake_.report_notice("warning: row " + position_.value +
+                          " has changed or is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
     return core::ok();
   }
 
@@ -129,7 +147,7 @@ class CursorReader {
   Result<void> check_numbers(Session& session) {
     const auto last = position_.last().integer;
     const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
-    if (issued && issued.value() > 0 && issued.value() >= last) return core::ok();
+    if (issued && issued.value() > 0 && issued.value() >= last) return issued.value() > last ? warn_if_any_row(session, " = ") : core::ok();
     FLEXI_TRY(auto highest,
               session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());
@@ -207,7 +225,7 @@ class CursorReader {
   CursorPosition position_;
   std::optional<Relation> relation_;
   std::size_t cursor_index_ = 0;
-  bool has_mixed_formats_ = false;
+  bool has_mixed_formats_ = false, has_warned_of_change_ = false;
 };
 
 }  // namespace

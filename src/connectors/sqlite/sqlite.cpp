@@ -55,8 +55,7 @@ const Guarantee kSourceGuarantee{
     .delivery = "each row once; `changes` skips the states between two polls",
     .conditions = {
         "An interrupted read without a cursor continues if the rows already read are unchanged, and otherwise stops.",
-        "A cursor misses deletes, and a row that is written with a lower value. Reset the source after restoring the file or creating the table "
-        "again.",
+        "A cursor misses deletes, and a row that is written with a lower value. It warns if an integer cursor seems to have been set back.",
         "Without `AUTOINCREMENT`, SQLite reuses ids. If the last row read is deleted or changed, the source therefore warns of a possible loss.",
         "If more than 1,000 rows share the last value and one of them changes, all may be read again, with a warning.",
     }};

@@ -160,7 +160,7 @@ class IntegerCursorReader {
     const auto next = std::strtoll(status.at(0)[0].c_str(), nullptr, 10);
     const bool is_behind = hash == 0 && table.find(name_) && table.find(name_)->is_auto_increment && next > 0 && next <= position_.last;
     if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval) return core::ok();
-    const bool is_first = !std::exchange(checked_at_, Clock::now());
+    checked_at_ = Clock::now();
     FLEXI_TRY(const auto id, innodb_id());
     const auto columns = runtime::murmur64(table.schema().str()), storage = runtime::murmur64(status.at(0)[1] + " " + id);
     const bool is_altered = std::exchange(position_.columns, columns) != columns, is_rebuilt = std::exchange(position_.storage, storage) != storage;
@@ -168,7 +168,8 @@ class IntegerCursorReader {
     if (is_behind || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
       intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
-    } else if (has_changed && (is_rebuilt || (is_first && id.empty() && hash != 0))) {
+    } else if (has_changed && (is_rebuilt || (id.empty() && hash != 0 && !has_warned_of_change_))) {
+      has_warned_of_change_ = true;
       intake_.report_notice("warning: " + scanner_.name() + ": row " + std::to_string(position_.last) +
                             " has changed, and reading continues after it. If the table was emptied and filled again, use copy --restart or reset the source");
     }
@@ -182,6 +183,7 @@ class IntegerCursorReader {
   NumberPosition position_;
   std::optional<Clock::time_point> checked_at_;
   std::size_t unpushed_bytes_ = 0;
+  bool has_warned_of_change_ = false;
 };
 
 }  // namespace

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An integer cursor warns of reused numbers, even where the database hides that its table was refilled."""
+
+import contextlib
+import sqlite3
+
+import mysql_server
+import pytest
+from change_support import logical_server, shop  # noqa: F401, I001  first: it extends the import path
+from copying import copying, run_copy
+from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
+from waiting import eventually
+
+WARNING = "row 2 has changed"
+
+
+@pytest.mark.parametrize("relation", ["t", "shown"])
+def test_postgres_without_system_columns(shop, tmp_path, relation):
+    role = f"reader_of_{relation}"
+    shop.sql(f"""CREATE TABLE t (id serial PRIMARY KEY, payload int, secret int); CREATE VIEW shown AS SELECT id, payload FROM t;
+        CREATE ROLE {role} LOGIN PASSWORD 'pw'; GRANT SELECT (id, payload) ON t TO {role}; GRANT SELECT ON shown TO {role}""")
+    for reset, values in (("", "(1)"), ("", "(2)"), ("TRUNCATE t RESTART IDENTITY;", "(3), (4), (5)")):
+        shop.sql(f"{reset} INSERT INTO t (payload) VALUES {values}")
+        said = run_copy(tmp_path, shop.url(f"/{relation}?payload=payload", login=f"{role}:pw"), "-", "--drain").said
+        assert said.count("has changed") == said.count(WARNING) == bool(reset)
+
+
+def test_mysql_without_the_process_privilege(binlog_server, tmp_path):
+    database, out = MysqlDatabase(binlog_server), tmp_path / "out.jsonl"
+    user = database.name
+    database.sql("CREATE TABLE t (id serial, v int); INSERT INTO t (v) VALUES (1), (2)")
+    database.sql(f"CREATE USER {user} IDENTIFIED BY '{mysql_server.PASSWORD}'; GRANT SELECT ON t TO {user}")
+    with copying(tmp_path, database.url("/t?poll=20ms", login=f"{user}:{mysql_server.PASSWORD}"), out) as copy:
+        eventually(lambda: out.exists() and '"v":2' in out.read_text(), "the first rows arrive")
+        database.sql("BEGIN; DELETE FROM t; INSERT INTO t VALUES (1, 3), (2, 4), (3, 5); COMMIT")
+        eventually(lambda: '"v":5' in out.read_text(), "the newest row arrives")
+        assert copy.stop() == 0
+        assert copy.said().count(WARNING) == 1
+
+
+@pytest.mark.parametrize(
+    ("column", "rows", "warnings"),
+    [
+        ("INTEGER PRIMARY KEY AUTOINCREMENT", "(1, 3), (2, 4), (3, 5)", 1),
+        ("INTEGER PRIMARY KEY AUTOINCREMENT", "(1, 1), (2, 2), (3, 5)", 0),
+        ("INTEGER PRIMARY KEY AUTOINCREMENT", "(3, 5)", 0),
+        ("int", "(1, 3)", 1),
+        ("int", "(1, 1), (3, 2)", 0),
+    ],
+)
+def test_sqlite_within_one_file(tmp_path, column, rows, warnings):
+    for values, expected in (("(1, 1), (2, 2)", 0), (rows, warnings)):
+        with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
+            connection.executescript(f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {column}, v); INSERT INTO t VALUES {values}")
+        assert run_copy(tmp_path, "t.db?table=t&cursor=id", "-", "--drain").said.count(WARNING) == expected
