@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import running  # noqa: F401, I001  where the next ones are
 from certificates import Authority
-from copying import append_lines, copy_to_each, copying
+from copying import append_lines, copy_to_each, copying, run_copy
 from frozen_server import stop_while_frozen
 from mqtt_system import Mqtt
 from system import Message
@@ -56,6 +56,12 @@ def test_nothing_is_acknowledged_before_our_queue_has_it(mqtt, tmp_path):
     with copying(tmp_path, mqtt.source("between"), f"file://{out}") as copy:
         eventually(lambda: lines(out) == [b'{"n":1}', b'{"n":2}'], "it has come again")
         assert copy.stop() == 0, copy.said()
+
+
+@pytest.mark.parametrize(("version", "warnings"), [("5", 0), ("3.1.1", 1)])
+def test_a_version_without_refusals_causes_a_warning(mqtt, tmp_path, version, warnings):
+    said = run_copy(tmp_path, "-", f"mqtt://127.0.0.1:{mqtt.port}/any?version={version}", stdin=b"1\n2\n").said
+    assert said.count("counts as delivered") == warnings
 
 
 def test_a_filter_takes_many_topics(mqtt, tmp_path):
