@@ -31,7 +31,12 @@ struct DestinationOptions : CommonOptions {
   }
 };
 
-class MqttDestination final : public core::Destination, public core::IdleResources, public drivers::FirstRunProbe, public drivers::DestinationWarnings, private Listener {
+class MqttDestination final
+    : public core::Destination,
+      public core::IdleResources,
+      public drivers::FirstRunProbe,
+      public drivers::DestinationWarnings,
+      private Listener {
  public:
   MqttDestination(Server server, bool retain) : server_(std::move(server)), retain_(retain) {}
 

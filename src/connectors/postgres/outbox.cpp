@@ -182,8 +182,9 @@ Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const Ro
   FLEXI_TRY(begin_read());
   auto range = " > " + literal(number);
   if (horizon != 0) {
-    const auto may_have_changed = can_read_xmin_ ? "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)"
-                                                 : "(SELECT true FROM " + address_->table + " AS t WHERE " + cursor_ + range + " ORDER BY " + cursor_ + " LIMIT 1)";
+    const auto may_have_changed =
+        can_read_xmin_ ? "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)"
+                       : "(SELECT true FROM " + address_->table + " AS t WHERE " + cursor_ + range + " ORDER BY " + cursor_ + " LIMIT 1)";
     range = " >= " + literal(number) + " AND (" + cursor_ + range + " OR " + may_have_changed + ")";
   }
   return stream(select() + range + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);

@@ -162,7 +162,8 @@ std::string sample_query(const std::string& scope, const Target& target, const R
     const auto& cell = row.cells.at(static_cast<std::size_t>(std::ranges::find(row.columns, &column) - row.columns.begin()));
     return converted((cell ? quoted_literal(*cell) : "NULL") + "::text", column);
   });
-  return "SELECT hashtextextended(ROW(" + names_of(row.columns) + ")::text, 0) FROM " + scope + " WHERE (" + names_of(target.key) + ") = (" + key + ") ORDER BY 1";
+  return "SELECT hashtextextended(ROW(" + names_of(row.columns) + ")::text, 0) FROM " + scope + " WHERE (" + names_of(target.key) + ") = (" + key +
+         ") ORDER BY 1";
 }
 
 }  // namespace flexi::connectors::postgres

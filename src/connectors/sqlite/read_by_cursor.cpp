@@ -138,8 +138,9 @@ class CursorReader {
     FLEXI_TRY(const bool is_suspect, has_warned_of_change_ ? false : has_any_row(session, comparison));
     if (!is_suspect) return core::ok();
     has_warned_of_change_ = true;
-    intake_.report_notice("warning: row " + position_.value +
-                          " has changed or is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
+    intake_.report_notice(
+        "warning: row " + position_.value +
+        " has changed or is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
     return core::ok();
   }
 
