@@ -94,7 +94,7 @@ bool append_json_value(std::string& out, const Column& column, const Cell& cell)
 }
 
 std::string invalid_text_warning(const std::string& table, const Column& column) {
-  return "warning: " + table + ": the column " + quoted_name(column.name) +
+  return table + ": the column " + quoted_name(column.name) +
          " has bytes that are not UTF-8, which are written as \\xNN. Correct its values or labels on the source";
 }
 

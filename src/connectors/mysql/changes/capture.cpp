@@ -35,7 +35,7 @@ Result<void> Capture::choose_tables() {
   for (auto& [name, table] : position.tables) {
     if (table.state == State::waiting || (selection.contains("", name) && !choice.refusals.contains(name))) continue;
     table.state = State::waiting;
-    warn_once(name + " is no longer read; destinations keep the rows that they have");
+    writer.warn_once(name + " is no longer read; destinations keep the rows that they have");
   }
   if (options.snapshot) return core::ok();
   begin_at(in_choice);
@@ -86,7 +86,7 @@ void Capture::mark_missing(const binlog::TableName& name, const binlog::Gtid& tr
 void Capture::mark_cascade(const std::string& table, const binlog::Gtid& transaction) {
   const auto found = position.tables.find(table);
   if (options.cascades == "ignore" || found == position.tables.end() || !found->second.takes(transaction)) return;
-  warn_once("a foreign key's action may have changed rows of " + table + ", which the binary log omits" +
+  writer.warn_once("a foreign key's action may have changed rows of " + table + ", which the binary log omits" +
             (options.snapshot ? "; each time, a new snapshot follows" : ""));
   // Without a key, later changes would not find their rows.
   if (options.snapshot) found->second.state = found->second.definition().key.empty() ? State::waiting : State::outdated;
@@ -99,10 +99,6 @@ void Capture::mark_dependents(const binlog::TableName& parent, const binlog::Gti
 bool Capture::needs_snapshot(const std::string& table) const {
   const auto found = position.tables.find(table);
   return found == position.tables.end() || found->second.state != State::following;
-}
-
-void Capture::warn_once(const std::string& text) {
-  if (warnings.insert(text).second) intake.report_notice("warning: " + text);
 }
 
 Result<void> Capture::push() {

@@ -27,7 +27,6 @@ struct Capture {
   Position position{};
   TableChoice choice{};
   binlog::GtidSet in_choice{};  ///< the transactions that `choice` reflects at least
-  std::set<std::string> warnings{};
   EventWriter writer{intake, position};
   Charsets charsets{server.connection()};
 
@@ -48,7 +47,6 @@ struct Capture {
   void mark_cascade(const std::string& table, const binlog::Gtid& transaction);
   void mark_dependents(const binlog::TableName& parent, const binlog::Gtid& transaction);
   bool needs_snapshot(const std::string& table) const;
-  void warn_once(const std::string& text);
 
   /// @return an Error if the source is stopping
   core::Result<void> push();

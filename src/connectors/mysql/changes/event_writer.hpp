@@ -42,6 +42,7 @@ class EventWriter {
   bool add(const RowLayout& layout, const RowEvent& event);
   /// Adds nothing unless the intake needs it. @param table of the position; empty for `settled`
   void add_control_event(tables::ControlEvent::Kind kind, const std::string& table);
+  void warn_once(const std::string& text);
 
  private:
   bool add_record(const core::Record& record, std::string_view definition = {});

@@ -22,7 +22,7 @@ Result<void> migrate_table(Capture& capture, const std::string& name, const Stat
     capture.writer.add_control_event(tables::ControlEvent::Kind::alter, name);
     return core::ok();
   }
-  if (!current) capture.warn_once(name + " was dropped or renamed; destinations keep the rows that they have");
+  if (!current) capture.writer.warn_once(name + " was dropped or renamed; destinations keep the rows that they have");
   else if (capture.options.snapshot) capture.intake.report_notice(name + " needs a new snapshot after its migration");
   else capture.intake.report_notice("warning: a migration may have changed rows of " + name + " without events");
   if (!capture.options.snapshot) return capture.adopt(name);

@@ -149,7 +149,7 @@ bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uin
   if (payload_) return add_payload(intake, origin);
   json_.clear();
   for (const auto* column : format_.append(json_, row_))
-    if (invalid_columns_.insert(column->name).second) intake.report_notice(invalid_text_warning(name(), *column));
+    if (invalid_columns_.insert(column->name).second) intake.report_notice("warning: " + invalid_text_warning(name(), *column));
   origin.schema = schema_of_row();
   return intake.add({.value = json_}, origin);
 }
