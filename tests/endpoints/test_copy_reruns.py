@@ -187,6 +187,13 @@ def test_changed_format_options_cause_one_warning(tmp_path, read, write):
     assert ["a format option has changed" in run_copy(tmp_path, *each).said for each in runs] == [False, False, True, False, False]
 
 
+def test_the_digests_of_a_copy_keep_their_stored_format(tmp_path):
+    (tmp_path / "in.csv").write_text("n,name\n1,a\n")
+    run_copy(tmp_path, "in.csv?types=n:number", "out.csv?escape_formulas=no")
+    [record] = json_lines(next(tmp_path.glob("**/copy.json")).read_bytes())
+    assert (record["steps_digest"], record["format_digest"]) == ("390feabc786e369e55b904251d643b52", "3fac3d7da2e66135584b3f0760c223e6")
+
+
 @pytest.mark.parametrize("name", ["out.jsonl", "out.avro"])
 def test_says_that_a_removed_output_gets_only_new_messages(tmp_path, name):
     def is_reported(count):
