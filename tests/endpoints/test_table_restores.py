@@ -8,9 +8,10 @@ import uuid
 
 import pytest
 from change_support import Database, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
-from copying import append_lines, kill_behind_a_delivery, run_copy
+from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from mirror_support import LOST_CHANGES
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
+from waiting import eventually
 
 KEY = "o'\\\"é$1?"
 TABLE = "CREATE TABLE t (id int, part varchar(20), v decimal(9, 2), own int, PRIMARY KEY (id, part))"
@@ -35,10 +36,9 @@ class Target:
 
     def sql(self, statements):
         if self.database:
-            self.database.sql(statements)
-        else:
-            with contextlib.closing(sqlite3.connect(self.folder / "t.db")) as connection:
-                connection.executescript(statements)
+            return self.database.sql(statements)
+        with contextlib.closing(sqlite3.connect(self.folder / "t.db", isolation_level=None)) as connection:
+            return [connection.execute(statement).fetchall() for statement in statements.split(";")][-1]
 
     def warnings(self, *changes):
         append_lines(self.folder / "in.jsonl", changes)
@@ -60,6 +60,26 @@ def test_a_restore_that_loses_a_change(target, restore):
         assert target.warnings(*lost) == 0
         target.sql(RESTORES[restore])
         assert target.warnings(change("c", 8), change("c", 9)) == 1
+
+
+def test_each_restore_of_a_running_mirror_is_reported(target, tmp_path):
+    target.sql(TABLE)
+    (tmp_path / "in.jsonl").touch()
+    with copying(tmp_path, "in.jsonl?follow=yes", target.url) as copy:
+        for number in range(3):
+            target.sql("DELETE FROM t")
+            append_lines(tmp_path / "in.jsonl", [change("c", number)])
+            eventually(lambda: target.sql("SELECT id FROM t"), "the change is applied")
+        assert copy.stop() == 0
+        assert copy.said().count(LOST_CHANGES) == 2
+
+
+@pytest.mark.parametrize("target", ["postgres"], indirect=True)
+def test_other_output_settings_are_no_restore(target):
+    target.sql(TABLE.replace("decimal(9, 2)", "timestamptz"))
+    for setting in ("DateStyle = ISO", "DateStyle = German", "TimeZone = 'America/Lima'"):
+        target.sql(f"ALTER DATABASE {target.database.name} SET {setting}")
+        assert target.warnings(change("c", 0, "2026-04-03T09:30:00Z")) == 0
 
 
 def test_maintenance_loses_nothing(target):

@@ -13,7 +13,8 @@ constexpr const char* kSelectMirror = R"(
 SELECT attname::text, conname::text, EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2'),
        EXISTS (SELECT FROM pg_constraint WHERE conrelid <> c.oid AND confrelid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid))),
        (SELECT count(*) FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE (indisunique OR indisexclusion) AND NOT i.relispartition
-        AND indrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)))), relname::text, has_table_privilege(c.oid, 'SELECT')
+        AND indrelid = ANY(c.oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)))), relname::text, has_table_privilege(c.oid, 'SELECT'),
+       concat(current_setting('DateStyle'), current_setting('IntervalStyle'), current_setting('bytea_output'), current_setting('lc_monetary'))
 FROM pg_class c LEFT JOIN pg_constraint ON conrelid = c.oid AND contype = 'p' LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = ANY(conkey)
 WHERE c.oid = $1::oid)";
 
@@ -32,6 +33,7 @@ core::Result<Mirror> Mirror::describe(TableAddress address, pg::BlockingConnecti
   mirror.is_referenced = rows.integer(0, 3) != 0;
   mirror.unique_indexes = rows.integer(0, 4);
   mirror.is_readable = rows.integer(0, 6) != 0;
+  mirror.output_settings = rows.text(0, 7);
   const auto& table = mirror.definition;
   mirror.name = pg::quoted_name(table.schema) + "." + pg::quoted_name(rows.text(0, 5));
   mirror.takes_copy = table.stores_rows() && !table.has_row_security;

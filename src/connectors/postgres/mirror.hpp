@@ -18,6 +18,7 @@ struct Mirror {
   bool is_referenced = false;  ///< by a foreign key, which rules out TRUNCATE even if it is not enforced
   bool takes_copy = false;
   bool is_readable = false;  ///< the role may select all its columns
+  std::string output_settings{};  ///< those of the session that affect a value's text
   std::int64_t unique_indexes = 0;  ///< with exclusion constraints, and those of single partitions
   bool is_defined = false;  ///< a control event has defined it
   std::string document{};   ///< tables::Schema::document of that definition, if it has this column

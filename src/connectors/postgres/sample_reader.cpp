@@ -8,7 +8,7 @@ namespace flexi::connectors::postgres {
 
 drivers::changes::RowSamples::Reader sample_reader(pg::BlockingConnection& connection, const Mirror& mirror, std::chrono::milliseconds timeout) {
   using Digest = std::optional<std::uint64_t>;
-  std::uint64_t definition = 0;
+  auto definition = runtime::murmur64(mirror.output_settings);
   for (const auto& [name, column] : mirror.definition.columns) definition = runtime::murmur64(column.declared_type, runtime::murmur64(name, definition));
   for (const auto& [name, limit] : mirror.limits)
     for (const auto& label : limit.labels) definition = runtime::murmur64(label, definition);

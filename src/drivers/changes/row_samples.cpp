@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/changes/row_samples.hpp"
 
+#include <bit>
 #include <sstream>
 
 #include "runtime/text/json.hpp"
@@ -9,6 +10,8 @@
 namespace flexi::drivers::changes {
 
 namespace {
+
+constexpr std::uint64_t kMaxConsecutiveWarnings = 16;
 
 /// No record is at fault, so none may become a dead letter.
 core::Error sampling_error(const std::string& table, const core::Error& cause) {
@@ -41,8 +44,12 @@ core::Result<void> RowSamples::check(const std::string& table, const Reader& rea
   const auto row = reader.read(sample.query);
   if (!row && row.error().kind == core::ErrorKind::invalid_argument) forget(table);  // the key's type has changed, so a retry would fail too
   if (!row) return sampling_error(table, row.error());
-  if (row.value().value_or(sample.row) != sample.row)
-    warn_(table + " was restored, emptied or written by another program, and may lack earlier changes. Compare it with `flexiconnect verify`");
+  if (row.value().value_or(sample.row) == sample.row) return core::ok();
+  samples_.erase(table);
+  // The count makes each warning distinct. A program that keeps writing the table must not flood the log.
+  if (const auto count = ++mismatches_[table]; count <= kMaxConsecutiveWarnings || std::has_single_bit(count))
+    warn_(table + " was restored, emptied or written by another program" + (count > 1 ? " (" + std::to_string(count) + " times now)" : "") +
+          ", and may lack earlier changes. Compare it with `flexiconnect verify`");
   return core::ok();
 }
 

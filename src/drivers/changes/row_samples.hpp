@@ -70,6 +70,7 @@ class RowSamples {
   const std::function<void(const std::string&)> warn_;
   std::map<std::string, Sample> samples_;
   std::map<std::string, Change> changes_;  ///< of the current transaction
+  std::map<std::string, std::uint64_t> mismatches_;
   std::int64_t sequence_ = 0;
   bool is_enabled_ = false;
 };

@@ -45,6 +45,14 @@ TEST_F(RowSamplesTest, ARollbackKeepsTheCommittedSample) {
   EXPECT_EQ(warnings, 1);
 }
 
+TEST_F(RowSamplesTest, AConstantWriterCausesFewWarnings) {
+  for (int turn = 0; turn < 1'000; ++turn) {
+    write("t", 0, 1);
+    samples.commit();
+  }
+  EXPECT_EQ(warnings, 21);
+}
+
 TEST_F(RowSamplesTest, StoresOnlyTheNewest) {
   for (int table = 0; table < 5'000; ++table) {
     write(std::to_string(table), 0, 1);
