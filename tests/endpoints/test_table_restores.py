@@ -121,6 +121,14 @@ def test_a_created_table_is_restored_and_repaired(target, shop, tmp_path):
     assert warnings("DELETE FROM t", "--restart") + warnings("INSERT INTO t VALUES (3, 'a')") == 0
 
 
+def test_a_dropped_column_stays_with_one_warning(target, shop, tmp_path):
+    migrations = {TABLE: 0, "ALTER TABLE t RENAME own TO mine": 0, "ALTER TABLE t DROP v": 1, "ALTER TABLE t ADD extra int": 0}
+    for number, (statement, warnings) in enumerate(migrations.items()):
+        shop.sql(f"{statement}; INSERT INTO t VALUES ({number}, 'a')")
+        said = run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said
+        assert said.count("keeps it until you drop it") == warnings and LOST_CHANGES not in said
+
+
 def test_a_collection_without_a_definition_is_replaced(mongo, tmp_path):
     name = uuid.uuid4().hex
     for op, is_dropped, warnings in (("c", False, 0), ("c", True, 1), ("c", False, 0), ("r", True, 0)):

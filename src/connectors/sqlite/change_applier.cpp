@@ -86,7 +86,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
     warnings_.samples().forget(table_name_);
     mirrors_.clear();
-    return fit_table_to_source(session_, options_, table_name_, event, action_);
+    return fit_table_to_source(session_, options_, table_name_, event, action_, warnings_);
   }
 
   Result<Mirror*> mirror_of(const ChangeEvent& event, const core::Outgoing& outgoing) {

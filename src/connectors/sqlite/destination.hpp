@@ -37,6 +37,6 @@ std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOption
 core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options, std::span<const core::Outgoing> records);
 /// Applies a `snapshot` or `alter` event to a mirror's table.
 core::Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name, const tables::ControlEvent& event,
-                                       std::string_view action);
+                                       std::string_view action, const drivers::changes::ChangeWarnings& warnings);
 
 }  // namespace flexi::connectors::sqlite

@@ -59,7 +59,7 @@ Result<bool> claim_for_snapshot(Session& session, const Table& table, const Sche
 }  // namespace
 
 Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name, const tables::ControlEvent& event,
-                                 std::string_view action) {
+                                 std::string_view action, const drivers::changes::ChangeWarnings& warnings) {
   const auto& source = event.definition;
   const auto flow = tables::owner_name(action, source);
   FLEXI_TRY(auto table, Table::describe(session, name));
@@ -80,6 +80,8 @@ Result<void> fit_table_to_source(Session& session, const WriteOptions& options, 
   if (!options.document.empty() && !wanted.find(options.document))
     wanted.columns.push_back(Column::like({.name = options.document, .type = tables::Type::json}, ""));
   FLEXI_TRY(migrate_table(session, std::move(wanted)));
+  for (const auto& column : entry.definition.columns)
+    if (is_same_source && column.number != -1 && !source.find(column.name) && table.find(column.name)) warnings.note_dropped_column(name, column.name);
   if (leads) entry.definition = tables::with_dropped_columns(source, entry.definition);
   return entry.save(session, name);
 }

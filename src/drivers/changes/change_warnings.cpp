@@ -13,6 +13,10 @@ void ChangeWarnings::note_id(const std::string& table, const runtime::JsonMember
   warn_("the table " + table + " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use `flexiconnect mirror`");
 }
 
+void ChangeWarnings::note_dropped_column(const std::string& table, const std::string& column) const {
+  warn_("the source no longer has the column \"" + column + "\"; " + table + " keeps it until you drop it");
+}
+
 core::Result<std::optional<SourceMark>> ChangeWarnings::check_source(const std::string& table, SourceMark stored, SourceMark next,
                                                                      const std::function<core::Result<bool>()>& has_rows) const {
   if (stored.source == next.source && (next.snapshot == 0 || next.snapshot == stored.snapshot)) return std::optional<SourceMark>();

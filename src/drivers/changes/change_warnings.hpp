@@ -35,6 +35,7 @@ class ChangeWarnings {
   }
   /// For a document's id, if its column does not keep the type.
   void note_id(const std::string& table, const runtime::JsonMember& id);
+  void note_dropped_column(const std::string& table, const std::string& column) const;
   /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none: it stays
   core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
                                                        const std::function<core::Result<bool>()>& has_rows) const;

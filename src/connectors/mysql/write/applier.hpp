@@ -39,6 +39,6 @@ core::Result<std::size_t> fit_table_to_rows(WriteSession& session, const WriteOp
                                             std::span<const core::Outgoing> records);
 /// Applies a `snapshot` or `alter` event to a mirror's table.
 core::Result<void> fit_table_to_source(WriteSession& session, const WriteOptions& options, const std::string& name, const tables::ControlEvent& event,
-                                       std::string_view action);
+                                       std::string_view action, const drivers::changes::ChangeWarnings& warnings);
 
 }  // namespace flexi::connectors::mysql

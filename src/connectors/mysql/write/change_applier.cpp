@@ -87,7 +87,7 @@ class ChangeApplier final : public Applier {
     if (event.kind == tables::ControlEvent::Kind::settled) return Outcome::queued;
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
     warnings_.samples().forget(table_name_);
-    FLEXI_TRY(fit_table_to_source(session_, options_, table_name_, event, delivery_.action));
+    FLEXI_TRY(fit_table_to_source(session_, options_, table_name_, event, delivery_.action, warnings_));
     return Outcome::committed;
   }
 

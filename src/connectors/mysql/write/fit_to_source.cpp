@@ -20,7 +20,7 @@ class MirrorMigration {
  public:
   MirrorMigration(WriteSession& session, const WriteOptions& options, const tables::Schema& source) : session_(session), options_(options), source_(source) {}
 
-  Result<void> run(const std::string& name, bool is_snapshot, std::string_view action) {
+  Result<void> run(const std::string& name, bool is_snapshot, std::string_view action, const drivers::changes::ChangeWarnings& warnings) {
     FLEXI_TRY(lock_definition(session_, name));
     FLEXI_TRY(table_, session_.describe(name));
     const bool exists = !table_.columns.empty();
@@ -34,6 +34,8 @@ class MirrorMigration {
     FLEXI_TRY(const auto types, ColumnTypes::of(session_));
     const auto list = clauses(types, leads ? entry_.definition : tables::Schema());
     FLEXI_TRY(list.empty() ? core::ok() : session_.run_ddl(table_statement(table_, list)));
+    for (const auto& column : entry_.definition.columns)
+      if (is_same_source && column.number != -1 && !source_.find(column.name) && table_.find(column.name)) warnings.note_dropped_column(name, column.name);
     if (leads) {
       for (auto& column : entry_.definition.columns) column.number = -1;  // so that dropped ones are also remembered for a source without numbers
       entry_.definition = tables::with_dropped_columns(source_, entry_.definition);
@@ -117,8 +119,8 @@ class MirrorMigration {
 }  // namespace
 
 Result<void> fit_table_to_source(WriteSession& session, const WriteOptions& options, const std::string& name, const tables::ControlEvent& event,
-                                 std::string_view action) {
-  return MirrorMigration(session, options, event.definition).run(name, event.kind == tables::ControlEvent::Kind::snapshot, action);
+                                 std::string_view action, const drivers::changes::ChangeWarnings& warnings) {
+  return MirrorMigration(session, options, event.definition).run(name, event.kind == tables::ControlEvent::Kind::snapshot, action, warnings);
 }
 
 }  // namespace flexi::connectors::mysql
