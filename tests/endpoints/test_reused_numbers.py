@@ -11,7 +11,7 @@ from copying import copying, run_copy
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
 from waiting import eventually
 
-WARNING = "row 2 has changed"
+WARNING = ": row 2 "
 
 
 @pytest.mark.parametrize("relation", ["t", "shown"])
@@ -23,6 +23,22 @@ def test_postgres_without_system_columns(shop, tmp_path, relation):
         shop.sql(f"{reset} INSERT INTO t (payload) VALUES {values}")
         said = run_copy(tmp_path, shop.url(f"/{relation}?payload=payload", login=f"{role}:pw"), "-", "--drain").said
         assert said.count("has changed") == said.count(WARNING) == bool(reset)
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql"])
+def test_a_view_is_refilled_with_fewer_rows(request, tmp_path, engine):
+    database = request.getfixturevalue("shop") if engine == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    database.sql("CREATE TABLE t (id serial); CREATE VIEW shown AS SELECT id FROM t")
+    for statement, warnings in (("INSERT INTO t VALUES (1), (2)", 0), ("DELETE FROM t WHERE id = 1", 0), ("TRUNCATE t", 0), ("INSERT INTO t VALUES (1)", 1)):
+        database.sql(statement)
+        assert run_copy(tmp_path, database.url("/shown?cursor=id"), "-", "--drain").said.count("row 2 is gone") == warnings
+
+
+def test_a_replaced_postgres_view_is_read_again(shop, tmp_path):
+    for columns, rows, warnings in (("1 AS id", 1, 0), ("1 AS id", 0, 0), ("1 AS id, 2 AS v", 1, 1)):
+        shop.sql(f"DROP VIEW IF EXISTS shown; CREATE VIEW shown AS SELECT {columns}")
+        done = run_copy(tmp_path, shop.url("/shown"), "-", "--drain")
+        assert (done.stdout.count(b"\n"), done.said.count("all its rows are read")) == (rows, warnings)
 
 
 def test_mysql_without_the_process_privilege(binlog_server, tmp_path):
@@ -45,6 +61,7 @@ def test_mysql_without_the_process_privilege(binlog_server, tmp_path):
         ("INTEGER PRIMARY KEY AUTOINCREMENT", "(1, 1), (2, 2), (3, 5)", 0),
         ("INTEGER PRIMARY KEY AUTOINCREMENT", "(3, 5)", 0),
         ("int", "(1, 3)", 1),
+        ("int", "(1, 1), (2, 3)", 1),
         ("int", "(1, 1), (3, 2)", 0),
     ],
 )

@@ -225,6 +225,11 @@ Result<bool> Outbox::is_empty() {
   return rows.size() == 0;
 }
 
+Result<bool> Outbox::ends_before(std::int64_t number) {
+  FLEXI_TRY(const auto rows, query("SELECT " + cursor_ + "::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " IS NOT NULL ORDER BY " + cursor_ + " DESC LIMIT 1"));
+  return rows.size() > 0 && rows.integer(0, 0) < number;
+}
+
 Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Value>& values) {
   auto rows = table_.connection->ask(sql, values, kQueryTimeout);
   if (!rows && table_.connection->state() == "42501")

@@ -55,6 +55,8 @@ class Outbox {
   /// Whether the row was written after an index of its table had been created. A restore loads the rows first.
   core::Result<bool> is_newer_than_indexes(std::int64_t number);
   core::Result<bool> is_empty();
+  /// Whether it has rows, and all have lower numbers.
+  core::Result<bool> ends_before(std::int64_t number);
 
  private:
   Outbox(const TableAddress& address, Table table) : address_(&address), table_(std::move(table)) {}

@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::size_t kFirstPageRows = 256, kMaxPageRows = 16'384, kPageBytes = 1 << 20;
 constexpr std::size_t kMaxOpenGaps = 256;
-constexpr milliseconds kGapPoll{100};
+constexpr milliseconds kGapPoll{100}, kHighestNumberPoll{5'000};
 
 struct ReadOptions {
   SourceColumns columns{};
@@ -87,6 +87,7 @@ class TableReader {
       restored = !inserted_again;
     }
     if (!restored) {
+      if (progress_.last() != Progress::kBeforeAll) intake_.report_notice("warning: the table or view was replaced, so all its rows are read");
       progress_ = {};
       progress_.table = outbox_.oid();
     }
@@ -109,7 +110,7 @@ class TableReader {
   Result<void> follow_sequence(const Outbox::State& state) {
     if (!state.sequence) {
       progress_.horizon = state.horizon;
-      return core::ok();
+      return check_highest_number();
     }
     const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;  // a partitioned table has none
     const bool truncated = progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
@@ -122,6 +123,18 @@ class TableReader {
     progress_.horizon = state.horizon;
     progress_.table_file = state.table_file;
     progress_.sequence_file = state.sequence_file;
+    return core::ok();
+  }
+
+  /// Without a sequence to read, as in a view, numbers that begin again look like a delete of the newest rows.
+  Result<void> check_highest_number() {
+    const auto now = std::chrono::steady_clock::now();
+    if (has_warned_of_change_ || progress_.last() == Progress::kBeforeAll || now < next_number_check_) return core::ok();
+    next_number_check_ = now + kHighestNumberPoll;
+    FLEXI_TRY(has_warned_of_change_, outbox_.ends_before(progress_.last()));
+    if (has_warned_of_change_)
+      intake_.report_notice("warning: row " + std::to_string(progress_.last()) +
+                            " is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
     return core::ok();
   }
 
@@ -232,6 +245,7 @@ class TableReader {
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
   std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
+  std::chrono::steady_clock::time_point next_number_check_{};
   bool changed_ = false, has_warned_of_bounds_ = false, has_warned_of_change_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 

@@ -123,7 +123,7 @@ class CursorReader {
       position_.hashes.clear();
     } else if (position_.storage == Value::Class::integer) {
       FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
-      return has_reached ? core::ok() : warn_if_any_row(session, " < ");
+      return has_reached ? warn_if_any_row(session, " = ", "has changed, and may be read again") : warn_if_any_row(session, " < ", "is gone, and reading continues after it");
     }
     return core::ok();
   }
@@ -134,13 +134,11 @@ class CursorReader {
   }
 
   /// A restore within the same file looks like an update or a delete of the last row read.
-  Result<void> warn_if_any_row(Session& session, const std::string& comparison) {
+  Result<void> warn_if_any_row(Session& session, const std::string& comparison, const std::string& finding) {
     FLEXI_TRY(const bool is_suspect, has_warned_of_change_ ? false : has_any_row(session, comparison));
     if (!is_suspect) return core::ok();
     has_warned_of_change_ = true;
-    intake_.report_notice(
-        "warning: row " + position_.value +
-        " has changed or is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
+    intake_.report_notice("warning: row " + position_.value + " " + finding + ". If the table was restored or refilled, use copy --restart or reset the source");
     return core::ok();
   }
 
@@ -148,7 +146,7 @@ class CursorReader {
   Result<void> check_numbers(Session& session) {
     const auto last = position_.last().integer;
     const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
-    if (issued && issued.value() > 0 && issued.value() >= last) return issued.value() > last ? warn_if_any_row(session, " = ") : core::ok();
+    if (issued && issued.value() > 0 && issued.value() >= last) return issued.value() > last ? warn_if_any_row(session, " = ", "has changed, and reading continues after it") : core::ok();
     FLEXI_TRY(auto highest,
               session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());

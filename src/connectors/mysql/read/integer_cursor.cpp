@@ -158,7 +158,8 @@ class IntegerCursorReader {
                                                 "AND table_name = " +
                                                 literal(table.name)));
     const auto next = std::strtoll(status.at(0)[0].c_str(), nullptr, 10);
-    const bool is_behind = hash == 0 && table.find(name_) && table.find(name_)->is_auto_increment && next > 0 && next <= position_.last;
+    const bool has_counter = table.find(name_) && table.find(name_)->is_auto_increment && next > 0;
+    const bool is_behind = hash == 0 && has_counter && next <= position_.last;
     if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval) return core::ok();
     checked_at_ = Clock::now();
     FLEXI_TRY(const auto id, innodb_id());
@@ -172,7 +173,20 @@ class IntegerCursorReader {
       has_warned_of_change_ = true;
       intake_.report_notice("warning: " + scanner_.name() + ": row " + std::to_string(position_.last) +
                             " has changed, and reading continues after it. If the table was emptied and filled again, use copy --restart or reset the source");
+    } else if (hash == 0 && !has_counter && !has_warned_of_change_) {
+      return check_highest_number();
     }
+    return core::ok();
+  }
+
+  /// Without a counter, as in a view, numbers that begin again look like a delete of the newest rows.
+  Result<void> check_highest_number() {
+    const auto last = std::to_string(position_.last);
+    FLEXI_TRY(const auto is_lower, scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
+    has_warned_of_change_ = is_lower.at(0)[0] == "1";
+    if (has_warned_of_change_)
+      intake_.report_notice("warning: " + scanner_.name() + ": row " + last +
+                            " is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
     return core::ok();
   }
 
