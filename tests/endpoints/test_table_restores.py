@@ -3,12 +3,14 @@
 
 import contextlib
 import json
+import re
 import sqlite3
 import uuid
 
 import pytest
 from change_support import Database, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
+from flow_support import action, serve  # noqa: F401
 from mirror_support import LOST_CHANGES
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
 from waiting import eventually
@@ -119,6 +121,42 @@ def test_a_created_table_is_restored_and_repaired(target, shop, tmp_path):
     target.sql(RESTORES["reloaded"])
     assert warnings("INSERT INTO t VALUES (2, 'a')") == 1
     assert warnings("DELETE FROM t", "--restart") + warnings("INSERT INTO t VALUES (3, 'a')") == 0
+
+
+@pytest.fixture
+def server(target, shop, serve):
+    """Has mirrored the only row of a table without a key."""
+    for database in (shop, target):
+        database.sql("CREATE TABLE t (n int)")
+    shop.sql("ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1)")
+    started = serve(action(sources=[{"name": "shop", "url": shop.url("?changes=*")}], to=[{"name": "mirror", "url": target.url + "&create=yes"}]))
+    eventually(lambda: target.sql("SELECT n FROM t"), "the row has arrived")
+    return started
+
+
+def test_the_documented_steps_unblock_a_server(target, shop, server):
+    target.sql("UPDATE t SET n = 9")
+    shop.sql("UPDATE t SET n = 2")
+    eventually(lambda: "Restored tables" in server.log_files[-1].read_text(), "it names the section")
+    configuration = (server.folder / "flexiconnect.toml").read_text()
+    server.cli("flows", "pause", "orders@shop")
+    server.reload("")
+    shop.sql("UPDATE t SET n = 3")  # the application keeps writing
+    server.cli("backlog", "discard", "orders@mirror", "--yes")
+    server.reload(configuration)
+    server.cli("sources", "reset", "orders@shop", "--yes")
+    server.cli("flows", "resume", "orders@shop")
+    eventually(lambda: list(target.sql("SELECT n FROM t")) == [(3,)], "the table is copied again")
+
+
+def test_the_named_statement_lets_a_restored_database_drain(target, shop, server):
+    server.terminate()
+    target.sql("UPDATE flexiconnect_cursors SET last_offset = 0")
+    shop.sql("UPDATE t SET n = 2")
+    server.start()
+    advice = eventually(lambda: re.search(r'To let it drain, run: ((?:[^"\\]|\\.)*)"', server.log_files[-1].read_text()), "it names a statement")
+    target.sql(json.loads(f'"{advice[1]}"'))
+    eventually(lambda: list(target.sql("SELECT n FROM t")) == [(2,)], "the backlog has drained")
 
 
 def test_a_dropped_column_stays_with_one_warning(target, shop, tmp_path):

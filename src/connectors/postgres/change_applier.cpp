@@ -172,8 +172,8 @@ Result<void> ChangeApplier::add_keyless(const drivers::changes::KeylessChange& c
   if (updates) std::ranges::for_each(row.cells, add_value);
   FLEXI_TRY(const auto changed, execute(mirror, {}, keyless_statement(mirror.scope, before, updates ? row.columns : Columns(), values), values));
   if (changed.touched() == 0)
-    return core::invalid_argument("the table " + mirror.address.table + " lacks the row that was changed, so it differs from its source: " +
-                                  (options_.create ? "use --restart" : "empty it and reset the source"));
+    return core::invalid_argument("the table " + mirror.address.table + " lacks the row that was changed, so it differs from its source" +
+                                  (options_.create ? drivers::changes::with_restart_advice(": restore the row, or") : ": empty it and reset the source"));
   return removes || updates ? core::ok() : enqueue(mirror, Operation::upsert);
 }
 

@@ -226,7 +226,8 @@ Result<bool> Outbox::is_empty() {
 }
 
 Result<bool> Outbox::ends_before(std::int64_t number) {
-  FLEXI_TRY(const auto rows, query("SELECT " + cursor_ + "::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " IS NOT NULL ORDER BY " + cursor_ + " DESC LIMIT 1"));
+  FLEXI_TRY(const auto rows,
+            query("SELECT " + cursor_ + "::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " IS NOT NULL ORDER BY " + cursor_ + " DESC LIMIT 1"));
   return rows.size() > 0 && rows.integer(0, 0) < number;
 }
 

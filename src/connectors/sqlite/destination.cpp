@@ -145,12 +145,12 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
       applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, change_warnings_) : make_row_applier(*session_, options_);
     FLEXI_TRY(applier_->begin(delivery));
     if (delivery.writer.empty()) return Cursor();
-    FLEXI_TRY(session_->execute("CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, last_offset INTEGER, accepted_until INTEGER)"));
+    const std::string create_table = "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, last_offset INTEGER, accepted_until INTEGER)";
+    FLEXI_TRY(session_->execute(create_table));
     FLEXI_TRY(fence_ ? check_fence(std::string(delivery.writer) + "/fence") : core::ok());
     FLEXI_TRY(const auto cursor, load_cursor(delivery.writer));
     if (applied_.writer != delivery.writer || cursor.last_offset >= applied_.offset) return cursor;
-    return core::unavailable("the mirror has lost changes that were applied: its file was restored, replaced or deleted. Use --restart. In a server, remove "
-                             "the destination, add it under another name, and use `flexiconnect sources reset`");
+    return core::unavailable(applied_.lost_changes_message("its file was restored, replaced or deleted", create_table + "; "));
   }
 
   Result<void> check_fence(const std::string& row) {

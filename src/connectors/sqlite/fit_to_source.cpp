@@ -68,7 +68,7 @@ Result<void> fit_table_to_source(Session& session, const WriteOptions& options, 
   if (event.kind == tables::ControlEvent::Kind::snapshot) {
     FLEXI_TRY(is_cleared, claim_for_snapshot(session, table, source, flow, options.clear, entry.ownership));
   } else if (!table.exists()) {
-    return core::unavailable("it is missing, and only a snapshot can create it with all its rows: restart the mirror");
+    return core::unavailable(drivers::changes::with_restart_advice("it is missing, and only a snapshot can create it with all its rows:"));
   }
   const bool is_same_source = tables::owner_name(action, entry.definition) == flow;
   const bool leads = entry.ownership.owner == flow || is_same_source || entry.definition.columns.empty();

@@ -123,7 +123,8 @@ class CursorReader {
       position_.hashes.clear();
     } else if (position_.storage == Value::Class::integer) {
       FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
-      return has_reached ? warn_if_any_row(session, " = ", "has changed, and may be read again") : warn_if_any_row(session, " < ", "is gone, and reading continues after it");
+      return has_reached ? warn_if_any_row(session, " = ", "has changed, and may be read again")
+                         : warn_if_any_row(session, " < ", "is gone, and reading continues after it");
     }
     return core::ok();
   }
@@ -146,7 +147,8 @@ class CursorReader {
   Result<void> check_numbers(Session& session) {
     const auto last = position_.last().integer;
     const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
-    if (issued && issued.value() > 0 && issued.value() >= last) return issued.value() > last ? warn_if_any_row(session, " = ", "has changed, and reading continues after it") : core::ok();
+    if (issued && issued.value() > 0 && issued.value() >= last)
+      return issued.value() > last ? warn_if_any_row(session, " = ", "has changed, and reading continues after it") : core::ok();
     FLEXI_TRY(auto highest,
               session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());

@@ -7,6 +7,10 @@ namespace flexi::drivers::changes {
 
 std::string mark_name(std::string_view table) { return "source:" + std::to_string(runtime::murmur64(table)); }
 
+std::string with_restart_advice(const std::string& problem) {
+  return problem + " use --restart. In a server, discard its backlog as in \"Restored tables\" (docs/guides/changes.md)";
+}
+
 void ChangeWarnings::note_id(const std::string& table, const runtime::JsonMember& id) {
   const bool is_text = id.kind == runtime::JsonMember::Kind::string;
   if (has_text_ids_.try_emplace(table, is_text).first->second == is_text || !mixed_tables_.insert(table).second) return;

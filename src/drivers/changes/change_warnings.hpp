@@ -22,6 +22,8 @@
 namespace flexi::drivers::changes {
 
 std::string mark_name(std::string_view table);
+/// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them. @param problem ends where a verb can follow
+std::string with_restart_advice(const std::string& problem);
 
 /// Lifetime/threads: the destination's
 class ChangeWarnings {

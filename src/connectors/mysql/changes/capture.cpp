@@ -87,7 +87,7 @@ void Capture::mark_cascade(const std::string& table, const binlog::Gtid& transac
   const auto found = position.tables.find(table);
   if (options.cascades == "ignore" || found == position.tables.end() || !found->second.takes(transaction)) return;
   writer.warn_once("a foreign key's action may have changed rows of " + table + ", which the binary log omits" +
-            (options.snapshot ? "; each time, a new snapshot follows" : ""));
+                   (options.snapshot ? "; each time, a new snapshot follows" : ""));
   // Without a key, later changes would not find their rows.
   if (options.snapshot) found->second.state = found->second.definition().key.empty() ? State::waiting : State::outdated;
 }

@@ -181,7 +181,8 @@ class ChangeApplier final : public Applier {
     if (has_before) {
       FLEXI_TRY(convert(change.before, *mirror));
       FLEXI_TRY(const bool was_there, mirror->writer.remove_one(row_));
-      if (!was_there) return core::invalid_argument("it has no key, and no row equals the one that was changed: restore the row, or restart the mirror");
+      if (!was_there)
+        return core::invalid_argument(drivers::changes::with_restart_advice("it has no key, and no row equals the one that was changed: restore the row, or"));
     }
     if (change.after.kind == ChangeEvent::Kind::none) return Outcome::queued;
     FLEXI_TRY(convert(change.after, *mirror));

@@ -102,8 +102,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
     FLEXI_TRY(applier->open());
     FLEXI_TRY(cursor_, writer_.empty() ? tables::WriterCursor() : load_cursor(session, writer_));
     if (!writer_.empty() && applied_.writer == writer_ && cursor_.last_offset < applied_.offset)
-      return core::unavailable("the mirror has lost changes that were applied: its database was restored or replaced. Use --restart. In a server, remove the "
-                               "destination, add it under another name, and use `flexiconnect sources reset`");
+      return core::unavailable(applied_.lost_changes_message("its database was restored or replaced"));
     auto records = delivery.records;
     if (!records.empty() && cursor_.covers(records.front())) change_warnings_.samples().clear();
     for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1)) records.front().stored = true;

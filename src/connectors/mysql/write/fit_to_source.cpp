@@ -24,7 +24,8 @@ class MirrorMigration {
     FLEXI_TRY(lock_definition(session_, name));
     FLEXI_TRY(table_, session_.describe(name));
     const bool exists = !table_.columns.empty();
-    if (!exists && !is_snapshot) return core::unavailable("it is missing, and only a snapshot can create it with all its rows: restart the mirror");
+    if (!exists && !is_snapshot)
+      return core::unavailable(drivers::changes::with_restart_advice("it is missing, and only a snapshot can create it with all its rows:"));
     FLEXI_TRY(entry_, exists ? RegistryEntry::load(session_, name) : RegistryEntry());
     const auto flow = tables::owner_name(action, source_);
     FLEXI_TRY(const bool is_cleared, is_snapshot ? claim(flow) : false);

@@ -206,6 +206,8 @@ Result<void> Migrator::repair(const std::string& name, const std::string& sqlsta
     return core::ok();
   }
   const auto remedy = refusal_remedy(table, *actual, sqlstate, refusal.detail);
+  if (remedy.find(" PARTITION OF ") != remedy.npos)
+    refusal.message += ". If a restore has left a partition detached, use ATTACH PARTITION instead of creating it";
   refusal.message += remedy.empty() ? ". Changes wait until the table accepts it" : ". Changes wait until you run: " + remedy;
   if (remedy.empty() && sqlstate.starts_with("22"))
     refusal.message += std::string(". If it never can, correct the source's rows") +
