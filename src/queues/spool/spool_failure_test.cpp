@@ -200,11 +200,16 @@ TEST_F(SpoolTest, ACallerWhoLeavesIsCountedAll) {
   queue_.up = false;
   spool(0, 1);
   asio::cancellation_signal leave;
+  std::atomic<int> signal_users = 2;
   auto call = [](Spool* spool) -> core::awaitable<void> { (void)co_await spool->handle(log_request("left"), {}); };
   asio::post(shards_.executor(1), [&] {
-    asio::co_spawn(shards_.executor(1), call(spool_.get()), asio::bind_cancellation_slot(leave.slot(), [](std::exception_ptr) {}));
-    asio::post(shards_.executor(1), [&] { leave.emit(asio::cancellation_type::terminal); });
+    asio::co_spawn(shards_.executor(1), call(spool_.get()), asio::bind_cancellation_slot(leave.slot(), [&](std::exception_ptr) { --signal_users; }));
+    asio::post(shards_.executor(1), [&] {
+      leave.emit(asio::cancellation_type::terminal);
+      --signal_users;
+    });
   });
+  ASSERT_TRUE(eventually([&] { return signal_users == 0; }));
   ASSERT_TRUE(eventually([&] { return find("left").has_value(); }));
   ASSERT_TRUE(eventually([&] { return spool_->status().messages == 2; }));
   queue_.up = true;
