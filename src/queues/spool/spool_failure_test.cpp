@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The spool itself is full, missing, refused by its disk, stopped, left by its process.
+#include <atomic>
+#include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/co_spawn.hpp>
 #include <fstream>
 #include <set>
 
