@@ -172,8 +172,10 @@ def test_a_mirror_keeps_unchanged_large_values(shop, other, tmp_path):
 def test_a_mirror_waits_for_a_new_column_or_key(shop, other, tmp_path):
     for database in (shop, other):
         database.sql(ORDERS)
-    with copying(tmp_path, shop.url("?changes=orders"), other.url("?apply=changes")) as copy:
-        eventually(shop.slots, "the slot exists")
+    addresses = shop.url("?changes=orders"), other.url("?apply=changes")
+    with copying(tmp_path, *addresses, "--drain") as copy:  # a later snapshot would give the first row the new column too
+        copy.finish()
+    with copying(tmp_path, *addresses) as copy:
         shop.sql("INSERT INTO orders VALUES (1, 'a')")
         shop.sql("ALTER TABLE orders ADD COLUMN region int DEFAULT 0; INSERT INTO orders VALUES (2, 'b', 0)")
         eventually(lambda: 'ADD COLUMN "region"' in copy.said().replace("\\", ""), "it asks for the column")
