@@ -82,7 +82,7 @@ def test_a_collection_that_is_restored_alone_causes_one_warning(databases):
         assert ("may lack earlier changes" in databases.run("--drain")) == is_restored
 
 
-def test_the_stored_formats_of_a_mirror(mongo, databases):
+def test_the_stored_formats_of_a_mirror(mongo, databases, tmp_path):
     databases.source.t.insert_one({})
     databases.sync()
     cursor, owner, table = (databases.mirror[f"flexiconnect_{name}"].find_one() for name in ("cursors", "tables", "definitions"))
@@ -91,6 +91,10 @@ def test_the_stored_formats_of_a_mirror(mongo, databases):
     assert owner == {"_id": "t", "owner": flow}
     assert json.loads(table.pop("definition"))["document"] == "document"
     assert table == {"_id": {"collection": "t", "flow": flow}, "writer": cursor["_id"], "id_names": [], "steps_done": 0, "needs_indexes": False}
+    [listed] = databases.mirror.list_collections(filter={"name": "t"})
+    identity = listed["info"]["uuid"]
+    member = f'"$uuid:t":"{getattr(identity, "bytes", identity).hex()}"'.encode()  # a UUID or a Binary, by pymongo's version
+    assert any(member in progress for (progress,) in execute_sql(tmp_path, "SELECT progress FROM journal_cursors"))
 
 
 def test_later_changes_do_not_overtake_a_refused_one(databases):
