@@ -70,3 +70,36 @@ def test_sqlite_within_one_file(tmp_path, column, rows, warnings):
         with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
             connection.executescript(f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {column}, v); INSERT INTO t VALUES {values}")
         assert run_copy(tmp_path, "t.db?table=t&cursor=id", "-", "--drain").said.count(WARNING) == expected
+
+
+@pytest.fixture(params=["postgres", "mysql", "sqlite"])
+def view(request, tmp_path):
+    """The address of a view of the table t, and a function that runs SQL there."""
+    if request.param == "sqlite":
+
+        def sql(statements):
+            with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
+                connection.executescript(statements)
+
+        url = "t.db?table=shown&"
+    else:
+        database = request.getfixturevalue("shop") if request.param == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
+        url, sql = database.url("/shown?"), database.sql
+    sql("CREATE TABLE t (id int PRIMARY KEY, v int); CREATE VIEW shown AS SELECT id, v FROM t; INSERT INTO t VALUES (1, 0), (2, 0)")
+    return url + "cursor=id&poll=20ms", sql
+
+
+def test_each_refill_of_a_running_source_is_reported(view, tmp_path):
+    (url, sql), out = view, tmp_path / "out.jsonl"
+
+    def refill(last):
+        rows = ", ".join(f"({number}, {last})" for number in range(1, last + 1))
+        sql(f"BEGIN; DELETE FROM t; INSERT INTO t VALUES {rows}; COMMIT")
+
+    with copying(tmp_path, url, out) as copy:
+        for last in (2, 3, 4):
+            eventually(lambda last=last: out.exists() and f'"id":{last}' in out.read_text(), "the newest row arrives")
+            refill(last + 1 if last < 4 else 1)
+        eventually(lambda: "row 4 is gone" in copy.said(), "the shorter table is noticed", seconds=20)
+        assert copy.stop() == 0
+        assert [copy.said().count(f"row {finding}") for finding in ("2 has changed", "3 has changed", "4 is gone")] == [1, 1, 1]

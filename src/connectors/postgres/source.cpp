@@ -15,6 +15,7 @@
 #include "core/checkpoint_lineage.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/hex.hpp"
+#include "tables/cursor_warnings.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -129,12 +130,10 @@ class TableReader {
   /// Without a sequence to read, as in a view, numbers that begin again look like a delete of the newest rows.
   Result<void> check_highest_number() {
     const auto now = std::chrono::steady_clock::now();
-    if (has_warned_of_change_ || progress_.last() == Progress::kBeforeAll || now < next_number_check_) return core::ok();
+    if (warnings_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll || now < next_number_check_) return core::ok();
     next_number_check_ = now + kHighestNumberPoll;
-    FLEXI_TRY(has_warned_of_change_, outbox_.ends_before(progress_.last()));
-    if (has_warned_of_change_)
-      intake_.report_notice("warning: row " + std::to_string(progress_.last()) +
-                            " is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
+    FLEXI_TRY(const bool is_gone, outbox_.ends_before(progress_.last()));
+    if (is_gone) warnings_.row_gone(progress_.last());
     return core::ok();
   }
 
@@ -172,14 +171,12 @@ class TableReader {
   /// A sequence that was set back and has caught up between two polls shows only in the rows, where it looks like an update.
   Result<void> read_new_rows() {
     const auto last = progress_.last(), horizon = std::exchange(read_horizon_, progress_.horizon);
-    const bool compares = progress_.last_checksum != 0 && !has_warned_of_change_;
+    const bool compares = progress_.last_checksum != 0;
     const auto on_row = [&](std::int64_t number, auto message) {
       if (number > last && page_rows_ < page_limit_) add(number, message);
-      if (number > last || message_checksum(message) == progress_.last_checksum) return;
-      has_warned_of_change_ = true;
-      intake_.report_notice("warning: row " + std::to_string(last) +
-                            " has changed since it was read, and reading continues after it. If the table was emptied and its numbers were reused, use copy "
-                            "--restart or reset the source. To follow updates, use a timestamp cursor or ?changes=");
+      if (number > last) return;
+      if (const auto checksum = message_checksum(message); checksum != progress_.last_checksum)
+        warnings_.row_changed(last, checksum, tables::CursorWarnings::kContinues, ". To follow updates, use a timestamp cursor or ?changes=");
     };
     return outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
   }
@@ -246,7 +243,8 @@ class TableReader {
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
   std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
   std::chrono::steady_clock::time_point next_number_check_{};
-  bool changed_ = false, has_warned_of_bounds_ = false, has_warned_of_change_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
+  tables::CursorWarnings warnings_{intake_};
+  bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
 class TableSource final : public core::Source, public core::CheckpointLineage {

@@ -13,6 +13,7 @@
 
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
+#include "tables/cursor_warnings.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -123,8 +124,9 @@ class CursorReader {
       position_.hashes.clear();
     } else if (position_.storage == Value::Class::integer) {
       FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
-      return has_reached ? warn_if_any_row(session, " = ", "has changed, and may be read again")
-                         : warn_if_any_row(session, " < ", "is gone, and reading continues after it");
+      if (has_reached) return warn_if_changed(session, "may be read again");
+      FLEXI_TRY(const bool has_lower, has_any_row(session, " < "));
+      if (has_lower) warnings_.row_gone(position_.last().integer);
     }
     return core::ok();
   }
@@ -134,12 +136,11 @@ class CursorReader {
     return rows.step();
   }
 
-  /// A restore within the same file looks like an update or a delete of the last row read.
-  Result<void> warn_if_any_row(Session& session, const std::string& comparison, const std::string& finding) {
-    FLEXI_TRY(const bool is_suspect, has_warned_of_change_ ? false : has_any_row(session, comparison));
-    if (!is_suspect) return core::ok();
-    has_warned_of_change_ = true;
-    intake_.report_notice("warning: row " + position_.value + " " + finding + ". If the table was restored or refilled, use copy --restart or reset the source");
+  /// A restore within the same file looks like an update of the last row read.
+  Result<void> warn_if_changed(Session& session, std::string_view consequence) {
+    FLEXI_TRY(auto rows, select(session, " = "));
+    FLEXI_TRY(const bool has_row, rows.step());
+    if (has_row) warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
     return core::ok();
   }
 
@@ -148,7 +149,7 @@ class CursorReader {
     const auto last = position_.last().integer;
     const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
     if (issued && issued.value() > 0 && issued.value() >= last)
-      return issued.value() > last ? warn_if_any_row(session, " = ", "has changed, and reading continues after it") : core::ok();
+      return issued.value() > last ? warn_if_changed(session, tables::CursorWarnings::kContinues) : core::ok();
     FLEXI_TRY(auto highest,
               session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());
@@ -226,7 +227,8 @@ class CursorReader {
   CursorPosition position_;
   std::optional<Relation> relation_;
   std::size_t cursor_index_ = 0;
-  bool has_mixed_formats_ = false, has_warned_of_change_ = false;
+  tables::CursorWarnings warnings_{intake_};
+  bool has_mixed_formats_ = false;
 };
 
 }  // namespace

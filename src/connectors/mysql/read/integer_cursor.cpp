@@ -12,6 +12,7 @@
 
 #include "runtime/text/hex.hpp"
 #include "runtime/text/murmur.hpp"
+#include "tables/cursor_warnings.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -169,11 +170,11 @@ class IntegerCursorReader {
     if (is_behind || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
       intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
-    } else if (has_changed && (is_rebuilt || (id.empty() && hash != 0 && !has_warned_of_change_))) {
-      has_warned_of_change_ = true;
-      intake_.report_notice("warning: " + scanner_.name() + ": row " + std::to_string(position_.last) +
-                            " has changed, and reading continues after it. If the table was emptied and filled again, use copy --restart or reset the source");
-    } else if (hash == 0 && !has_counter && !has_warned_of_change_) {
+    } else if (has_changed && hash != 0 && (is_rebuilt || id.empty())) {
+      warnings_.row_changed(position_.last, hash);
+    } else if (has_changed && is_rebuilt) {
+      warnings_.row_gone(position_.last);
+    } else if (hash == 0 && !has_counter && !warnings_.has_reported_gone(position_.last)) {
       return check_highest_number();
     }
     return core::ok();
@@ -183,10 +184,7 @@ class IntegerCursorReader {
   Result<void> check_highest_number() {
     const auto last = std::to_string(position_.last);
     FLEXI_TRY(const auto is_lower, scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
-    has_warned_of_change_ = is_lower.at(0)[0] == "1";
-    if (has_warned_of_change_)
-      intake_.report_notice("warning: " + scanner_.name() + ": row " + last +
-                            " is gone, and reading continues after it. If the table was restored or refilled, use copy --restart or reset the source");
+    if (is_lower.at(0)[0] == "1") warnings_.row_gone(position_.last);
     return core::ok();
   }
 
@@ -197,7 +195,7 @@ class IntegerCursorReader {
   NumberPosition position_;
   std::optional<Clock::time_point> checked_at_;
   std::size_t unpushed_bytes_ = 0;
-  bool has_warned_of_change_ = false;
+  tables::CursorWarnings warnings_{intake_, scanner_.name()};
 };
 
 }  // namespace
