@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/mongodb/document_id.hpp"
+#include "drivers/changes/change_warnings.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -42,7 +43,7 @@ Result<std::size_t> choose_targets(Connection& connection, const Address& addres
     FLEXI_TRY(targets, find_targets(connection, operations));
     if (!targets.view().first())
       return core::unavailable(address.name_of(first.table->collection) + " has no document that equals `before` in the change " +
-                               std::string(first.outgoing->id) + ", whose table has no key. Changes wait until you insert it, or begin again with `--restart`");
+                               std::string(first.outgoing->id) + drivers::changes::with_restart_advice(", whose table has no key: insert that document, or"));
     FLEXI_TRY(cursor.save_targets(connection, targets));
   }
   std::size_t ready = 0;

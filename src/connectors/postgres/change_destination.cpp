@@ -245,10 +245,7 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     FLEXI_TRY(const auto rows, home_.connection->run(sql, kTimeLimit));
     if (rows.size() > 0) return core::ok();
     const auto accept = "INSERT INTO " + cursors + " VALUES (" + writer + ", " + offset + ", 0) ON CONFLICT (writer) DO UPDATE SET last_offset = " + offset;
-    return core::unavailable(
-        "the mirror has lost changes that were applied: it was restored, or failed over to a standby that was behind. Empty its tables and use "
-        "`copy --restart`. In a server, first let the backlog drain, then empty them and use `flexiconnect sources reset`. To let it drain, run: " +
-        accept);
+    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("it was restored, or failed over to a standby that was behind", accept));
   }
 
   Result<std::size_t> apply_in_transaction(std::span<const core::Outgoing> records) {

@@ -150,7 +150,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     FLEXI_TRY(fence_ ? check_fence(std::string(delivery.writer) + "/fence") : core::ok());
     FLEXI_TRY(const auto cursor, load_cursor(delivery.writer));
     if (applied_.writer != delivery.writer || cursor.last_offset >= applied_.offset) return cursor;
-    return core::unavailable(applied_.lost_changes_message("its file was restored, replaced or deleted", create_table + "; "));
+    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its file was restored, replaced or deleted",
+                                                                            create_table + "; " + applied_.replace_statement()));
   }
 
   Result<void> check_fence(const std::string& row) {

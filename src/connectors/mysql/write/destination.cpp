@@ -102,7 +102,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
     FLEXI_TRY(applier->open());
     FLEXI_TRY(cursor_, writer_.empty() ? tables::WriterCursor() : load_cursor(session, writer_));
     if (!writer_.empty() && applied_.writer == writer_ && cursor_.last_offset < applied_.offset)
-      return core::unavailable(applied_.lost_changes_message("its database was restored or replaced"));
+      return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its database was restored or replaced", applied_.replace_statement()));
     auto records = delivery.records;
     if (!records.empty() && cursor_.covers(records.front())) change_warnings_.samples().clear();
     for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1)) records.front().stored = true;
