@@ -89,7 +89,7 @@ ConnectFailure failure_of(const PGconn* connection, const std::string& unshown) 
   const auto words = words_of(connection);
   const auto state = sqlstate_in(words);
   // They name host and database, too.
-  return {.error = to_error(state, unshown.empty() ? cut_at_location(words) : unshown), .refused_login = is_refused_login(state)};
+  return {.error = to_error(state, unshown.empty() ? words : unshown), .refused_login = is_refused_login(state)};
 }
 
 }  // namespace
@@ -118,7 +118,7 @@ std::string words_of(const PGconn* connection) {
   while (!words.empty() && words.back() == '\n') words.pop_back();
   for (auto& c : words)
     if (c == '\n' || c == '\t') c = ' ';
-  return words;
+  return cut_at_location(std::move(words));
 }
 
 std::string sqlstate_of(const PGresult* result) {
