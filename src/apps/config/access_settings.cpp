@@ -86,7 +86,7 @@ runtime::Problems access_problems(const Settings& settings, const std::map<std::
   for (const auto& [name, action] : settings.actions) {
     check("actions." + name, action.callers);
     if (action.is_protected && !action.callers.empty())
-      problems.push_back({"actions." + name + ".callers", R"(conflicts with protected, which stands for ["users", "keys"]: remove one of them)"});
+      problems.push_back({"actions." + name + ".callers", R"(conflicts with protected, which means ["users", "keys"]: remove one of them)"});
   }
   const bool is_separate = settings.role != Role::all_in_one && settings.role != Role::front_end;
   if (is_separate && settings.admin_token_file.empty() && (settings.production || restricts_own_services(settings)))

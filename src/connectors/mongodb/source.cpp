@@ -22,7 +22,7 @@ struct ReadOptions {
   drivers::changes::WrittenFormat events{};
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("changes", changes, "If the address ends with the database: its collections to read, separated by commas; * stands for any characters");
+    v.field("changes", changes, "If the address ends with the database: its collections to read, separated by commas; * matches any characters");
     v.field("exclude", exclude, "With changes: the collections to leave out, written likewise");
     v.field("snapshot", snapshot, "Begin with the documents that the collection has");
     v.field("follow", follow, "Continue with its change stream, which requires a replica set; with no, the source ends after the snapshot");

@@ -85,7 +85,7 @@ std::string with_date_separators(std::string_view digits, std::string_view order
 void CellOptions::describe(OptionVisitor& v) {
   v.field("dates", dates, "The order of day, month and year in dates such as 03.04.2026: dmy, mdy or ymd");
   v.field("decimal", decimal, "The decimal separator of numbers, a point or a comma; the other one may group thousands. strict refuses 1.234 as ambiguous");
-  v.field("null", null, "A text that stands for a missing value, such as n/a");
+  v.field("null", null, "A text that means a missing value, such as n/a");
 }
 
 Result<void> CellOptions::check() const {

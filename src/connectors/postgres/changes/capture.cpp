@@ -18,7 +18,7 @@ Result<void> check_not_renamed(Capture& capture, const std::string& written) {
     if (rows.size() == 0) continue;
     return core::not_found(
         "the table " + name + " was renamed to " + std::string(rows.text(0, 0)) +
-        ". Rename it back, or write its new name in changes. A copy or a source without a name then starts anew, so empty any mirror and drop the slot " +
+        ". Rename it back, or write its new name in changes. A copy or a source without a name then starts again, so empty any mirror and drop the slot " +
         capture.position.slot);
   }
   return core::ok();
