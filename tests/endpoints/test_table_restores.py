@@ -64,6 +64,32 @@ def test_a_restore_that_loses_a_change(target, restore):
         assert target.warnings(change("c", 8), change("c", 9)) == 1
 
 
+@pytest.mark.parametrize("in_one_run", [True, False])
+@pytest.mark.parametrize("lost", [change("u", 1, 5), change("d", 2)], ids=["update", "delete"])
+def test_rows_that_came_and_went_hide_no_restore(target, lost, in_one_run):
+    target.sql(TABLE)
+    target.warnings(change("c", 1), change("c", 2))
+    target.sql(BACKUP)
+    changes = [lost, change("c", 3), change("d", 3), change("c", 4), change("d", 4)]
+    assert (target.warnings(*changes) if in_one_run else sum(map(target.warnings, changes))) == 0
+    target.sql(RESTORES["recreated"])
+    assert target.warnings(change("c", 9)) == 1
+
+
+def test_a_restored_table_without_a_key(target, shop, tmp_path):
+    def warnings(statement):
+        shop.sql(statement)
+        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said.count(LOST_CHANGES)
+
+    warnings("CREATE TABLE t (n int); ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1), (1)")
+    target.sql(BACKUP)
+    for statement in ("INSERT INTO t VALUES (2), (3)", "UPDATE t SET n = 4 WHERE n = 3", "DELETE FROM t WHERE n = 2"):
+        assert warnings(statement) == 0
+    target.sql(RESTORES["reloaded"])
+    assert warnings("INSERT INTO t VALUES (5)") == 1
+    assert warnings("TRUNCATE t") + warnings("INSERT INTO t VALUES (6)") == 0
+
+
 def test_each_restore_of_a_running_mirror_is_reported(target, tmp_path):
     target.sql(TABLE)
     (tmp_path / "in.jsonl").touch()

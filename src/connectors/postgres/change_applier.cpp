@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "connectors/postgres/refusal.hpp"
-#include "connectors/postgres/sample_reader.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -66,18 +65,19 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   return count;
 }
 
-Result<void> ChangeApplier::check_sample(const Mirror& mirror, const ChangeEvent& event, const core::Outgoing& outgoing) {
-  if (!warnings_.samples().note(mirror.name, event, outgoing)) return core::ok();
-  return warnings_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kStatementTimeout));
+Result<void> ChangeApplier::check_samples(const Mirror& mirror, SampleKind kind) {
+  return warnings_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kind, kStatementTimeout));
 }
 
 Result<void> ChangeApplier::take_samples() {
   for (const auto* outgoing : warnings_.samples().last_changes()) {
-    FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
-    FLEXI_TRY(const auto* mirror, mirror_of(*event));
-    FLEXI_TRY(converter_.convert(*event, *mirror));
-    auto query = sample_query(mirror->scope, converter_.change().target, converter_.change().row);
-    FLEXI_TRY(warnings_.samples().take(mirror->name, sample_reader(*home_.connection, *mirror, kStatementTimeout), std::move(query)));
+    FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
+    FLEXI_TRY(const auto* mirror, mirror_of(parsed.any_event()));
+    FLEXI_TRY(parsed.keyless ? core::ok() : converter_.convert(*parsed.event, *mirror));
+    const auto& change = converter_.change();
+    auto query = parsed.keyless ? drivers::changes::RowSamples::count_query(mirror->scope) : sample_query(mirror->scope, change.target, change.row);
+    const auto reader = sample_reader(*home_.connection, *mirror, parsed.keyless ? SampleKind::count : SampleKind::row, kStatementTimeout);
+    FLEXI_TRY(warnings_.samples().take(mirror->name, reader, std::move(query)));
   }
   return core::ok();
 }
@@ -85,7 +85,7 @@ Result<void> ChangeApplier::take_samples() {
 Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
   FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record, cursor_ != nullptr));
   if (const auto* keyless = parsed.keyless) {
-    FLEXI_TRY(add_keyless(*keyless, outgoing.by_id));
+    FLEXI_TRY(add_keyless(*keyless, outgoing));
     return true;
   }
   const auto* event = parsed.event;
@@ -94,7 +94,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
   FLEXI_TRY(check_source(*mirror, event->mark));
   if (event->kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
   FLEXI_TRY(converter_.convert(*event, *mirror));
-  FLEXI_TRY(check_sample(*mirror, *event, outgoing));
+  FLEXI_TRY(warnings_.samples().note(mirror->name, *event, outgoing) ? check_samples(*mirror, SampleKind::row) : core::ok());
   const bool removes = event->kind == ChangeEvent::Kind::remove;
   FLEXI_TRY(removes || event->unchanged.empty() ? enqueue(*mirror, removes ? Operation::remove : write_operation(*mirror, is_snapshot_row(outgoing)))
                                                 : update_partly(*mirror, event->is_insert));
@@ -151,14 +151,14 @@ Result<void> ChangeApplier::check_keyless_snapshot(const Mirror& mirror, std::st
                          " has rows, which a new snapshot without a key would duplicate. Changes wait until you run: TRUNCATE " + mirror.scope);
 }
 
-Result<void> ChangeApplier::add_keyless(const drivers::changes::KeylessChange& change, bool is_replay) {
+Result<void> ChangeApplier::add_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
   const bool inserts = change.before.kind == ChangeEvent::Kind::none, removes = change.after.kind == ChangeEvent::Kind::none;
   const auto& event = inserts ? change.after : change.before;
   FLEXI_TRY(const auto* found, mirror_of(event));
   const auto& mirror = *found;
-  warnings_.samples().forget(mirror.name);
   FLEXI_TRY(converter_.convert(event, mirror));
-  FLEXI_TRY(change.snapshot_lsn.empty() || is_replay || mirror.is_defined ? core::ok() : check_keyless_snapshot(mirror, change.snapshot_lsn));
+  FLEXI_TRY(warnings_.samples().note(mirror.name, change, outgoing) ? check_samples(mirror, SampleKind::count) : core::ok());
+  FLEXI_TRY(change.snapshot_lsn.empty() || outgoing.by_id || mirror.is_defined ? core::ok() : check_keyless_snapshot(mirror, change.snapshot_lsn));
   if (inserts) return enqueue(mirror, write_operation(mirror, options_.create));
   FLEXI_TRY(flush(mirror));
   const auto& row = converter_.change().row;

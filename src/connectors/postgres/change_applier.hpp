@@ -6,6 +6,7 @@
 
 #include "connectors/postgres/change_converter.hpp"
 #include "connectors/postgres/pending_changes.hpp"
+#include "connectors/postgres/sample_reader.hpp"
 #include "connectors/postgres/trigger_policy.hpp"
 #include "drivers/changes/change_event.hpp"
 
@@ -45,10 +46,10 @@ class ChangeApplier {
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
   core::Result<void> check_source(const Mirror& mirror, drivers::changes::SourceMark mark);
-  core::Result<void> check_sample(const Mirror& mirror, const drivers::changes::ChangeEvent& event, const core::Outgoing& outgoing);
+  core::Result<void> check_samples(const Mirror& mirror, SampleKind kind);
   core::Result<void> take_samples();
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
-  core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, bool is_replay);
+  core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing);
   core::Result<const Mirror*> mirror_of(const drivers::changes::ChangeEvent& event);
   core::Result<void> enqueue(const Mirror& mirror, PendingChanges::Operation operation);
   /// For the converted row. @param is_new no row has its key, unless another flow or snapshot has written it

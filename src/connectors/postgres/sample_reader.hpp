@@ -6,7 +6,9 @@
 
 namespace flexi::connectors::postgres {
 
-/// Runs sample_query(). The arguments outlive it.
-drivers::changes::RowSamples::Reader sample_reader(pg::BlockingConnection& connection, const Mirror& mirror, std::chrono::milliseconds timeout);
+enum class SampleKind { row, count };
+
+/// Runs sample_query(), or RowSamples::count_query(). The arguments outlive it.
+drivers::changes::RowSamples::Reader sample_reader(pg::BlockingConnection& connection, const Mirror& mirror, SampleKind kind, std::chrono::milliseconds timeout);
 
 }  // namespace flexi::connectors::postgres

@@ -54,10 +54,9 @@ class ChangeApplier final : public Applier {
 
   Result<void> finish() override {
     for (const auto* outgoing : warnings_.samples().last_changes()) {
-      FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
-      FLEXI_TRY(auto* mirror, mirror_of(*event, *outgoing));
-      FLEXI_TRY(convert(*event, *mirror));
-      FLEXI_TRY(auto query, mirror->writer.sample_query(key_));
+      FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
+      FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event(), *outgoing));
+      FLEXI_TRY(auto query, sample_query(parsed, *mirror));
       FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()), std::move(query)));
     }
     return core::ok();
@@ -109,6 +108,14 @@ class ChangeApplier final : public Applier {
     return &mirror;
   }
 
+  Result<std::string> sample_query(const drivers::changes::ParsedChange& parsed, Mirror& mirror) {
+    if (parsed.keyless) return drivers::changes::RowSamples::count_query(quoted_name(table_name_));
+    FLEXI_TRY(convert(*parsed.event, mirror));
+    return mirror.writer.sample_query(key_);
+  }
+
+  Result<void> check_samples(const Mirror& mirror) { return warnings_.samples().check(table_name_, sample_reader(session_, mirror.writer.table())); }
+
   Result<void> apply_change(const core::Outgoing& outgoing) {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record));
     if (parsed.keyless) return apply_keyless(*parsed.keyless, outgoing);
@@ -118,9 +125,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
     FLEXI_TRY(convert(event, *mirror));
-    if (warnings_.samples().note(table_name_, event, outgoing)) {
-      FLEXI_TRY(warnings_.samples().check(table_name_, sample_reader(session_, mirror->writer.table())));
-    }
+    FLEXI_TRY(warnings_.samples().note(table_name_, event, outgoing) ? check_samples(*mirror) : core::ok());
     if (event.kind == ChangeEvent::Kind::remove) return mirror->writer.remove(key_);
     if (!event.is_document) return mirror->writer.upsert(key_);
     FLEXI_TRY(mirror->writer.remove(key_));  // a field that the document lacks resets its column
@@ -153,7 +158,7 @@ class ChangeApplier final : public Applier {
   Result<void> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     const bool has_before = change.before.kind != ChangeEvent::Kind::none;
     FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after, outgoing));
-    warnings_.samples().forget(table_name_);
+    FLEXI_TRY(warnings_.samples().note(table_name_, change, outgoing) ? check_samples(*mirror) : core::ok());
     if (writer_name_.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && (!options_.create || mirror->entry.definition.columns.empty())) {
       FLEXI_TRY(check_first_snapshot(change.snapshot_lsn));

@@ -59,6 +59,12 @@ struct KeylessChange {
 struct ParsedChange {
   const ChangeEvent* event = nullptr;
   const KeylessChange* keyless = nullptr;
+
+  /// One that names the table.
+  const ChangeEvent& any_event() const {
+    if (!keyless) return *event;
+    return keyless->before.kind == ChangeEvent::Kind::none ? keyless->after : keyless->before;
+  }
 };
 
 /// Lifetime/threads: one thread

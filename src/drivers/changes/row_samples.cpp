@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/changes/row_samples.hpp"
 
-#include <bit>
+#include <algorithm>
 #include <sstream>
+#include <unordered_set>
 
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::drivers::changes {
 
 namespace {
 
-constexpr std::uint64_t kMaxConsecutiveWarnings = 16;
-
-/// No record is at fault, so none may become a dead letter.
-core::Error sampling_error(const std::string& table, const core::Error& cause) {
-  return core::unavailable("cannot read a row of " + table + ": " + cause.message, cause.detail);
-}
+constexpr std::ptrdiff_t kMaxSamplesOfAKind = 3;  ///< of one table: with a row, and without
+constexpr int kMaxCountedRows = 10'000;
 
 }  // namespace
 
@@ -27,51 +25,104 @@ void RowSamples::begin(bool is_only_writer) {
 }
 
 bool RowSamples::note(const std::string& table, const ChangeEvent& event, const core::Outgoing& outgoing) {
+  RowChange change{.outgoing = &outgoing, .inserts = event.is_insert, .removes = event.kind == ChangeEvent::Kind::remove};
+  for (const auto& field : event.key) change.key = runtime::murmur64(field.text, change.key);
+  return note(table, change, event.mark.snapshot != 0);
+}
+
+bool RowSamples::note(const std::string& table, const KeylessChange& change, const core::Outgoing& outgoing) {
+  return note(table, RowChange{.outgoing = &outgoing}, !change.snapshot_lsn.empty());
+}
+
+bool RowSamples::note(const std::string& table, const RowChange& change, bool is_snapshot) {
   // During a snapshot, the table may have no index yet.
-  if (!is_enabled_ || event.mark.snapshot != 0) {
+  if (!is_enabled_ || is_snapshot) {
     forget(table);
     return false;
   }
-  const auto [change, is_first] = changes_.try_emplace(table);
-  // A deleted row is weaker evidence, because an old backup may lack it too.
-  if (is_first || event.kind == ChangeEvent::Kind::upsert) change->second.outgoing = &outgoing;
+  const auto [changes, is_first] = changes_.try_emplace(table);
+  changes->second.rows.push_back(change);
   return is_first && samples_.contains(table);
 }
 
+core::Result<std::optional<std::uint64_t>> RowSamples::read(const std::string& table, const Reader& reader, const std::string& query) {
+  auto row = reader.read(query);
+  if (row) return row;
+  if (row.error().kind == core::ErrorKind::invalid_argument) forget(table);  // the key's type has changed, so a retry would fail too
+  // No record is at fault, so none may become a dead letter.
+  return core::unavailable("cannot read a row of " + table + ": " + row.error().message, row.error().detail);
+}
+
 core::Result<void> RowSamples::check(const std::string& table, const Reader& reader) {
-  const auto& sample = samples_.at(table);
-  if (sample.definition != reader.definition) return core::ok();
-  const auto row = reader.read(sample.query);
-  if (!row && row.error().kind == core::ErrorKind::invalid_argument) forget(table);  // the key's type has changed, so a retry would fail too
-  if (!row) return sampling_error(table, row.error());
-  if (row.value().value_or(sample.row) == sample.row) return core::ok();
-  samples_.erase(table);
-  // The count makes each warning distinct. A program that keeps writing the table must not flood the log.
-  if (const auto count = ++mismatches_[table]; count <= kMaxConsecutiveWarnings || std::has_single_bit(count))
-    warn_(table + " was restored, emptied or written by another program" + (count > 1 ? " (" + std::to_string(count) + " times now)" : "") +
-          ", and may lack earlier changes. Compare it with `flexiconnect verify`");
+  for (const auto& sample : samples_.at(table).newest_first) {
+    if (sample.definition != reader.definition) break;
+    FLEXI_TRY(const auto row, read(table, reader, sample.query));
+    if (row.value_or(sample.row) != sample.row) {
+      samples_.erase(table);
+      if (const auto times = mismatches_[table].count())
+        warn_(table + " was restored, emptied or written by another program" + *times + ", and may lack earlier changes. Compare it with `flexiconnect verify`");
+      break;
+    }
+    if (sample.row != 0) break;
+  }
   return core::ok();
+}
+
+/// A row that still exists, or else the delete of one that existed before the transaction.
+const core::Outgoing* RowSamples::best_evidence(const std::vector<RowChange>& changes) {
+  std::unordered_set<std::uint64_t> removed, inserted;
+  for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
+    if (change->removes) removed.insert(change->key);
+    else if (!removed.contains(change->key)) return change->outgoing;
+    else if (change->inserts) inserted.insert(change->key);
+  }
+  const auto older = std::find_if(changes.rbegin(), changes.rend(), [&inserted](auto& change) { return !inserted.contains(change.key); });
+  return older == changes.rend() ? changes.back().outgoing : older->outgoing;
 }
 
 std::vector<const core::Outgoing*> RowSamples::last_changes() const {
   std::vector<const core::Outgoing*> records;
   records.reserve(changes_.size());
-  for (const auto& [table, change] : changes_) records.push_back(change.outgoing);
+  for (const auto& [table, changes] : changes_) records.push_back(best_evidence(changes.rows));
   return records;
+}
+
+std::string RowSamples::count_query(const std::string& from) {
+  return "SELECT count(*) FROM (SELECT 1 FROM " + from + " LIMIT " + std::to_string(kMaxCountedRows) + ") AS counted";
 }
 
 core::Result<void> RowSamples::take(const std::string& table, const Reader& reader, std::string query) {
   if (query.size() > kMaxStoredBytes || !runtime::is_utf8(query)) return core::ok();
-  const auto read = reader.read(query);
-  if (!read) return sampling_error(table, read.error());
-  if (const auto& row = read.value())
-    changes_.at(table).sample = Sample{.definition = reader.definition, .row = *row, .query = std::move(query), .sequence = ++sequence_};
+  FLEXI_TRY(const auto row, read(table, reader, query));
+  if (!row) return core::ok();
+  std::vector<Sample> taken{{.definition = reader.definition, .row = *row, .query = std::move(query)}};
+  FLEXI_TRY(keep_earlier(table, reader, taken));
+  changes_.at(table).samples = TableSamples{.newest_first = std::move(taken), .sequence = ++sequence_};
+  return core::ok();
+}
+
+/// Appends the committed samples. Those that check() will compare are read again, because this transaction may have changed their rows.
+/// So are those whose rows it may have deleted, or they would displace better ones.
+core::Result<void> RowSamples::keep_earlier(const std::string& table, const Reader& reader, std::vector<Sample>& taken) {
+  const auto committed = samples_.find(table);
+  if (committed == samples_.end()) return core::ok();
+  const auto count = [&taken](bool has_row) { return std::ranges::count_if(taken, [has_row](auto& sample) { return (sample.row != 0) == has_row; }); };
+  const bool has_removed = std::ranges::any_of(changes_.at(table).rows, &RowChange::removes);
+  for (auto sample : committed->second.newest_first) {
+    if (sample.definition != reader.definition || sample.query == taken.front().query || count(sample.row != 0) >= kMaxSamplesOfAKind) continue;
+    if (count(true) == 0 || (has_removed && sample.row != 0)) {
+      FLEXI_TRY(const auto row, read(table, reader, sample.query));
+      if (!row || (*row == 0 && sample.row != 0)) continue;
+      sample.row = *row;
+    }
+    taken.push_back(std::move(sample));
+  }
   return core::ok();
 }
 
 void RowSamples::commit() {
-  for (auto& [table, change] : changes_) {
-    if (change.sample) samples_[table] = std::move(*change.sample);
+  for (auto& [table, changes] : changes_) {
+    if (changes.samples) samples_[table] = std::move(*changes.samples);
     else samples_.erase(table);
   }
   changes_.clear();
@@ -84,17 +135,18 @@ void RowSamples::forget(const std::string& table) {
 
 std::string RowSamples::str() const {
   if (samples_.empty()) return {};
-  std::map<std::int64_t, decltype(samples_)::const_pointer, std::greater<>> newest_first;
-  for (const auto& entry : samples_) newest_first.emplace(entry.second.sequence, &entry);
+  std::map<std::pair<std::size_t, std::int64_t>, std::pair<const std::string*, const Sample*>> by_priority;
+  for (const auto& [table, samples] : samples_)
+    for (std::size_t age = 0; const auto& sample : samples.newest_first) by_priority[{age++, -samples.sequence}] = {&table, &sample};
   runtime::JsonWriter json;
   json.begin_object();
   std::size_t bytes = 0;
-  for (const auto& [sequence, entry] : newest_first) {
-    const auto& [table, sample] = *entry;
-    const auto text = std::to_string(sample.definition) + " " + std::to_string(sample.row) + " " + sample.query;
-    bytes += table.size() + text.size();
+  for (const auto& [priority, entry] : by_priority) {
+    const auto [table, sample] = entry;
+    const auto text = std::to_string(sample->definition) + " " + std::to_string(sample->row) + " " + sample->query;
+    bytes += table->size() + text.size();
     if (bytes > kMaxStoredBytes) break;
-    json.field(table, text);
+    json.field(*table, text);
   }
   return json.end_object().take();
 }
@@ -104,11 +156,12 @@ void RowSamples::resume(std::string_view stored) {
   runtime::JsonMembers json;
   if (!json.parse(stored)) return;
   for (const auto& member : json.members()) {
-    Sample sample{.sequence = -std::ssize(samples_)};
+    Sample sample;
     std::istringstream text{std::string(member.text)};
     if (!(text >> sample.definition >> sample.row) || text.get() != ' ') continue;
     sample.query = member.text.substr(static_cast<std::size_t>(text.tellg()));
-    samples_.emplace(member.name, std::move(sample));
+    auto& samples = samples_.try_emplace(std::string(member.name), TableSamples{.sequence = -std::ssize(samples_)}).first->second;
+    samples.newest_first.push_back(std::move(sample));
   }
 }
 

@@ -3,9 +3,12 @@
 
 // Detects that one table of an SQL mirror was restored or emptied, which the database's cursor row does not show. Each transaction reads back one row
 // that it has changed in each table, and the next one on that table expects the same result. Unlike a table's id, a row survives VACUUM and dumps.
+// A deleted row is weak evidence, because an old backup may lack it too. So after a delete, earlier samples are read too, up to the first that has a row.
+// In a table without a key, finding a row would take a scan, so its sample is a limited count.
 //
-// Invariant: a sample shows its table after our last commit. If a commit's outcome was lost, its records come again, and all samples are dropped.
-// Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are decimal.
+// Invariant: a table's samples, up to the first that has a row, show it after our last commit. The others are read again before they are compared.
+// Invariant: if a commit's outcome was lost, its records come again, and all samples are dropped.
+// Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are decimal. Earlier samples repeat their table's name.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,6 +23,7 @@
 #include "core/destination.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/change_event.hpp"
+#include "runtime/telemetry/warning_counter.hpp"
 
 namespace flexi::drivers::changes {
 
@@ -31,7 +35,7 @@ class RowSamples {
   /// A table, within the current transaction.
   struct Reader {
     std::uint64_t definition = 0;  ///< a digest of what decides whether a query is valid, and how its values look
-    /// @return a digest of the result; none: the table cannot be sampled
+    /// @return a digest of the result, which is 0 without a row; none: the table cannot be sampled
     std::function<core::Result<std::optional<std::uint64_t>>(const std::string& query)> read{};
   };
 
@@ -41,14 +45,17 @@ class RowSamples {
   void begin(bool is_only_writer);
   /// Before each upsert or delete is written. @return whether check() must follow
   bool note(const std::string& table, const ChangeEvent& event, const core::Outgoing& outgoing);
-  /// Warns if the sampled row has changed. An error is `unavailable`, as in take().
+  bool note(const std::string& table, const KeylessChange& change, const core::Outgoing& outgoing);
+  /// Warns if a sampled row has changed. An error is `unavailable`, as in take().
   core::Result<void> check(const std::string& table, const Reader& reader);
   /// For each table, the change whose row take() should read, once all are written.
   std::vector<const core::Outgoing*> last_changes() const;
   core::Result<void> take(const std::string& table, const Reader& reader, std::string query);
+  /// What take() reads of a table without a key. @param from the table, as SQL
+  static std::string count_query(const std::string& from);
   void commit();
 
-  /// Before a migration, a truncate or a change without a key.
+  /// Before a migration or a truncate.
   void forget(const std::string& table);
   void clear() { samples_.clear(); }
 
@@ -60,17 +67,30 @@ class RowSamples {
   struct Sample {
     std::uint64_t definition = 0, row = 0;
     std::string query{};
+  };
+  struct TableSamples {
+    std::vector<Sample> newest_first{};
     std::int64_t sequence = 0;
   };
-  struct Change {
+  struct RowChange {
     const core::Outgoing* outgoing = nullptr;
-    std::optional<Sample> sample{};
+    std::uint64_t key = 0;  ///< a digest
+    bool inserts = false, removes = false;
+  };
+  struct TableChanges {
+    std::vector<RowChange> rows{};
+    std::optional<TableSamples> samples{};
   };
 
+  bool note(const std::string& table, const RowChange& change, bool is_snapshot);
+  core::Result<std::optional<std::uint64_t>> read(const std::string& table, const Reader& reader, const std::string& query);
+  core::Result<void> keep_earlier(const std::string& table, const Reader& reader, std::vector<Sample>& taken);
+  static const core::Outgoing* best_evidence(const std::vector<RowChange>& changes);
+
   const std::function<void(const std::string&)> warn_;
-  std::map<std::string, Sample> samples_;
-  std::map<std::string, Change> changes_;  ///< of the current transaction
-  std::map<std::string, std::uint64_t> mismatches_;
+  std::map<std::string, TableSamples> samples_;
+  std::map<std::string, TableChanges> changes_;  ///< of the current transaction
+  std::map<std::string, runtime::WarningCounter> mismatches_;
   std::int64_t sequence_ = 0;
   bool is_enabled_ = false;
 };

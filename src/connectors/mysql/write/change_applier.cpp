@@ -114,31 +114,31 @@ class ChangeApplier final : public Applier {
 
   Result<Outcome> apply_change(const core::Outgoing& outgoing, bool is_first) {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record));
-    if (parsed.keyless) return apply_keyless(*parsed.keyless);
+    if (parsed.keyless) return apply_keyless(*parsed.keyless, outgoing);
     const auto& event = *parsed.event;
     if (event.kind == ChangeEvent::Kind::none) return Outcome::queued;
     FLEXI_TRY(auto* mirror, mirror_of(event));
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return is_first ? truncate(*mirror) : Outcome::postponed;
     FLEXI_TRY(convert(event, *mirror));
-    FLEXI_TRY(check_sample(*mirror, event, outgoing));
+    FLEXI_TRY(warnings_.samples().note(table_name_, event, outgoing) ? check_samples(*mirror) : core::ok());
     auto& writer = mirror->writer;
     FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_) : event.unchanged.empty() ? writer.write(row_) : writer.write_partial(row_));
     return Outcome::queued;
   }
 
-  Result<void> check_sample(const Mirror& mirror, const ChangeEvent& event, const core::Outgoing& outgoing) {
-    if (!warnings_.samples().note(table_name_, event, outgoing)) return core::ok();
+  Result<void> check_samples(const Mirror& mirror) {
     FLEXI_TRY(session_.finish_write());
     return warnings_.samples().check(table_name_, sample_reader(session_, mirror.table));
   }
 
   Result<void> take_samples() {
     for (const auto* outgoing : warnings_.samples().last_changes()) {
-      FLEXI_TRY(const auto* event, parser_.parse(outgoing->record));
-      FLEXI_TRY(auto* mirror, mirror_of(*event));
-      FLEXI_TRY(convert(*event, *mirror));
-      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->table), mirror->writer.sample_query(row_)));
+      FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
+      FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event()));
+      FLEXI_TRY(parsed.keyless ? core::ok() : convert(*parsed.event, *mirror));
+      auto query = parsed.keyless ? drivers::changes::RowSamples::count_query(quoted_name(table_name_)) : mirror->writer.sample_query(row_);
+      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->table), std::move(query)));
     }
     return core::ok();
   }
@@ -169,10 +169,10 @@ class ChangeApplier final : public Applier {
     return Outcome::committed;
   }
 
-  Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change) {
+  Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     const bool has_before = change.before.kind != ChangeEvent::Kind::none;
     FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after));
-    warnings_.samples().forget(table_name_);
+    FLEXI_TRY(warnings_.samples().note(table_name_, change, outgoing) ? check_samples(*mirror) : core::ok());
     if (delivery_.writer.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && mirror->entry.definition.columns.empty() && mirror->checked_snapshot != change.snapshot_lsn) {
       FLEXI_TRY(mirror->writer.flush());
