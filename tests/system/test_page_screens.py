@@ -118,6 +118,16 @@ def test_a_long_mail_leaves_the_tabs_their_height(page, client):
     assert tabs >= button
 
 
+@pytest.mark.parametrize("width", [390, 770, 990])
+def test_the_presets_fit_their_buttons(page, width):
+    page.resize(width)
+    page.go("#/send")
+    eventually(lambda: page.all(".tiles span"), "the presets show")
+    cut = page.driver.execute_script("""
+        return [...document.querySelectorAll('.tiles span')].filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent);""")
+    assert cut == []
+
+
 def test_addresses_on_the_map_are_whole(page):
     page.go("#/system")
     eventually(lambda: page.all(".system-map .service"), "the map shows")
