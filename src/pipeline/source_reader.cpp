@@ -329,8 +329,12 @@ void SourceReader::report_partial_failure(std::string_view reason) {
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
   const auto& source = spec_.identity.display;
-  environment_.log.warning("records were removed before they were read",
-                           {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
+  if (spec_.notice && count == 0) {
+    spec_.notice("warning: " + std::string(reason));
+  } else {
+    environment_.log.warning("records were removed before they were read",
+                             {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
+  }
   environment_.metrics
       .counter("flexi_source_lost_total", "Records that a server removed before they were read; an unknown number counts as one",
                {{"action", flow_row_.action}, {"source", source}})

@@ -25,6 +25,10 @@ class CursorWarnings {
     warn({.number = number, .digest = digest}, "has changed", consequence, further_advice);
   }
   void row_gone(std::int64_t number) { warn({.number = number}, "is gone", kContinues, {}); }
+  /// A rewrite of the table looks like a refill that has the same last row. @param storage a digest of the new table's identity
+  void table_rebuilt(std::int64_t number, std::uint64_t storage) {
+    warn({.number = number, .digest = storage}, "is in a table that was rebuilt", kContinues, {});
+  }
   bool has_reported_gone(std::int64_t number) const { return last_ == Finding{.number = number}; }
 
   static constexpr std::string_view kContinues = "reading continues after it";

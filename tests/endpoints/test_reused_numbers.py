@@ -2,6 +2,8 @@
 """An integer cursor warns of reused numbers, even where the database hides that its table was refilled."""
 
 import contextlib
+import itertools
+import json
 import sqlite3
 
 import mysql_server
@@ -73,33 +75,85 @@ def test_sqlite_within_one_file(tmp_path, column, rows, warnings):
 
 
 @pytest.fixture(params=["postgres", "mysql", "sqlite"])
-def view(request, tmp_path):
-    """The address of a view of the table t, and a function that runs SQL there."""
-    if request.param == "sqlite":
+def engine(request):
+    return request.param
 
-        def sql(statements):
-            with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
-                connection.executescript(statements)
 
-        url = "t.db?table=shown&"
-    else:
-        database = request.getfixturevalue("shop") if request.param == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
-        url, sql = database.url("/shown?"), database.sql
+@pytest.fixture
+def database(request, engine, tmp_path):
+    """The address of a table or view, as a function, and a function that runs SQL."""
+
+    def run_on_sqlite(statements):
+        with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
+            connection.executescript(statements)
+
+    if engine == "sqlite":
+        return lambda name: f"t.db?table={name}&cursor=id", run_on_sqlite
+    server = request.getfixturevalue("shop") if engine == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    return lambda name: server.url(f"/{name}?cursor=id"), server.sql
+
+
+def test_each_refill_of_a_running_source_is_reported(database, tmp_path):
+    (url, sql), out = database, tmp_path / "out.jsonl"
     sql("CREATE TABLE t (id int PRIMARY KEY, v int); CREATE VIEW shown AS SELECT id, v FROM t; INSERT INTO t VALUES (1, 0), (2, 0)")
-    return url + "cursor=id&poll=20ms", sql
-
-
-def test_each_refill_of_a_running_source_is_reported(view, tmp_path):
-    (url, sql), out = view, tmp_path / "out.jsonl"
 
     def refill(last):
         rows = ", ".join(f"({number}, {last})" for number in range(1, last + 1))
         sql(f"BEGIN; DELETE FROM t; INSERT INTO t VALUES {rows}; COMMIT")
 
-    with copying(tmp_path, url, out) as copy:
+    with copying(tmp_path, url("shown") + "&poll=20ms", out) as copy:
         for last in (2, 3, 4):
             eventually(lambda last=last: out.exists() and f'"id":{last}' in out.read_text(), "the newest row arrives")
             refill(last + 1 if last < 4 else 1)
         eventually(lambda: "row 4 is gone" in copy.said(), "the shorter table is noticed", seconds=20)
         assert copy.stop() == 0
         assert [copy.said().count(f"row {finding}") for finding in ("2 has changed", "3 has changed", "4 is gone")] == [1, 1, 1]
+
+
+def key_column(engine, has_counter):
+    if not has_counter:
+        return "int PRIMARY KEY"
+    return "INTEGER PRIMARY KEY AUTOINCREMENT" if engine == "sqlite" else "serial PRIMARY KEY"
+
+
+def read_values(folder, url):
+    done = run_copy(folder, url, "-", "--drain")
+    return [json.loads(line)["v"] for line in done.stdout.splitlines()], "warning: " in done.said
+
+
+@pytest.mark.parametrize("has_counter", [True, False])
+def test_a_refill_is_read_or_reported(engine, database, tmp_path, has_counter):
+    url, sql = database
+    statements = ["DELETE FROM"] if engine == "sqlite" else ["DELETE FROM", "TRUNCATE"]
+    for number, case in enumerate(itertools.product(statements, [True, False], [2, 3, 4])):
+        (statement, polls_when_empty, size), name = case, f"t{number}"
+        sql(f"CREATE TABLE {name} (id {key_column(engine, has_counter)}, v int); INSERT INTO {name} VALUES (1, 1), (2, 2), (3, 3)")
+        assert read_values(tmp_path, url(name)) == ([1, 2, 3], False)
+        sql(f"{statement} {name}")
+        if polls_when_empty:
+            read_values(tmp_path, url(name))
+        sql(f"INSERT INTO {name} VALUES " + ", ".join(f"({n}, {10 + n})" for n in range(1, size + 1)))
+        values, has_warned = read_values(tmp_path, url(name))
+        assert has_warned or values == [10 + n for n in range(1, size + 1)], case
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql"])
+def test_a_truncated_table_gets_the_same_last_row(engine, database, tmp_path):
+    url, sql = database
+    sql("CREATE TABLE t (id serial PRIMARY KEY, v int); INSERT INTO t (v) VALUES (1), (0)")
+    read_values(tmp_path, url("t"))
+    sql("TRUNCATE t; INSERT INTO t VALUES (1, 2), (2, 0)")
+    assert [read_values(tmp_path, url("t")) for _ in range(2)] == [([], True), ([], False)]
+
+
+@pytest.mark.parametrize("engine", ["postgres"])
+def test_cleaning_up_a_postgres_table_is_no_refill(engine, database, tmp_path):
+    url, sql = database
+    sql("CREATE TABLE t (id serial PRIMARY KEY, v int); INSERT INTO t (v) VALUES (1), (2), (3)")
+    read_values(tmp_path, url("t"))
+    for statement in ("DELETE FROM t WHERE id = 3", "VACUUM FULL t", "TRUNCATE t"):
+        sql(statement)
+        assert read_values(tmp_path, url("t")) == ([], False), statement
+    sql("TRUNCATE t; INSERT INTO t (v) VALUES (4)")
+    assert read_values(tmp_path, url("t")) == ([4], False)
+    assert "(did you mean id?)" in run_copy(tmp_path, url("t") + "d", "-", "--drain", status=1).said

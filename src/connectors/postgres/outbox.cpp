@@ -2,9 +2,11 @@
 #include "connectors/postgres/outbox.hpp"
 
 #include <boost/endian/conversion.hpp>
+#include <set>
 
 #include "connectors/postgres/row_converter.hpp"
 #include "connectors/postgres/source_connection.hpp"
+#include "drivers/endpoint/suggestion.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -69,6 +71,8 @@ std::string bounds_flag(const tables::Schema& schema) {
   return condition.empty() ? "" : "CASE WHEN false" + condition + " THEN '1' ELSE '0' END || ";
 }
 
+std::string is_written_since(std::int64_t horizon) { return "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)"; }
+
 }  // namespace
 
 bool Outbox::is_integer(const Column* column) {
@@ -91,7 +95,12 @@ Result<Outbox> Outbox::open(const TableAddress& address, Table table, const Sour
 Result<void> Outbox::prepare(const SourceColumns& columns) {
   cursor_name_ = columns.cursor;
   const auto* cursor = table_.find(columns.cursor);
-  if (!is_integer(cursor)) return unsuitable_cursor("is " + (cursor ? cursor->declared_type : "missing"));
+  if (!cursor) {
+    std::set<std::string> names;
+    for (const auto& [name, column] : table_.columns) names.insert(name);
+    return unsuitable_cursor("is missing" + drivers::suggestion(columns.cursor, std::move(names)));
+  }
+  if (!is_integer(cursor)) return unsuitable_cursor("is " + cursor->declared_type);
   const auto* payload = table_.find(columns.payload);
   binary_ = payload && payload->base_type == "bytea";
   reads_rows_ = !payload;
@@ -183,7 +192,7 @@ Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const Ro
   auto range = " > " + literal(number);
   if (horizon != 0) {
     const auto may_have_changed =
-        can_read_xmin_ ? "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)"
+        can_read_xmin_ ? is_written_since(horizon)
                        : "(SELECT true FROM " + address_->table + " AS t WHERE " + cursor_ + range + " ORDER BY " + cursor_ + " LIMIT 1)";
     range = " >= " + literal(number) + " AND (" + cursor_ + range + " OR " + may_have_changed + ")";
   }
@@ -225,10 +234,13 @@ Result<bool> Outbox::is_empty() {
   return rows.size() == 0;
 }
 
-Result<bool> Outbox::ends_before(std::int64_t number) {
-  FLEXI_TRY(const auto rows,
-            query("SELECT " + cursor_ + "::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " IS NOT NULL ORDER BY " + cursor_ + " DESC LIMIT 1"));
-  return rows.size() > 0 && rows.integer(0, 0) < number;
+Result<std::optional<Outbox::HighestRow>> Outbox::highest_row(std::int64_t limit, std::int64_t horizon) {
+  const auto is_new = can_read_xmin_ && horizon != 0 ? is_written_since(horizon) : "true";
+  FLEXI_TRY(const auto rows, query("SELECT " + cursor_ + "::bigint, " + is_new + " FROM " + address_->table + " AS t WHERE " + cursor_ +
+                                       " <= $1::bigint ORDER BY " + cursor_ + " DESC LIMIT 1",
+                                   {pg::number(limit)}));
+  if (rows.size() == 0) return std::optional<HighestRow>();
+  return std::optional(HighestRow{.number = rows.integer(0, 0), .may_be_new = rows.integer(0, 1) != 0});
 }
 
 Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Value>& values) {

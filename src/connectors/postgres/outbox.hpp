@@ -55,8 +55,12 @@ class Outbox {
   /// Whether the row was written after an index of its table had been created. A restore loads the rows first.
   core::Result<bool> is_newer_than_indexes(std::int64_t number);
   core::Result<bool> is_empty();
-  /// Whether it has rows, and all have lower numbers.
-  core::Result<bool> ends_before(std::int64_t number);
+  struct HighestRow {
+    std::int64_t number = 0;
+    bool may_be_new = false;  ///< false: it was written before the horizon
+  };
+  /// Of the rows up to `limit`. @param horizon 0: unknown
+  core::Result<std::optional<HighestRow>> highest_row(std::int64_t limit, std::int64_t horizon);
 
  private:
   Outbox(const TableAddress& address, Table table) : address_(&address), table_(std::move(table)) {}

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <limits>
 
 #include "connectors/postgres/changes/change_source.hpp"
 #include "connectors/postgres/driver_options.hpp"
@@ -111,7 +112,7 @@ class TableReader {
   Result<void> follow_sequence(const Outbox::State& state) {
     if (!state.sequence) {
       progress_.horizon = state.horizon;
-      return check_highest_number();
+      return check_highest_number(0);
     }
     const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;  // a partitioned table has none
     const bool truncated = progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
@@ -119,6 +120,8 @@ class TableReader {
       FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
       if (position < progress_.last()) progress_.rewind(position);
       changed_ = true;
+    } else {
+      FLEXI_TRY(progress_.table_file != 0 && new_table_file ? check_rebuilt_table(state.table_file) : check_highest_number(last_row_horizon_));
     }
     progress_.sequence = *state.sequence;
     progress_.horizon = state.horizon;
@@ -127,13 +130,25 @@ class TableReader {
     return core::ok();
   }
 
-  /// Without a sequence to read, as in a view, numbers that begin again look like a delete of the newest rows.
-  Result<void> check_highest_number() {
+  /// Numbers that begin again without their sequence look like a delete of the newest rows.
+  /// @param horizon rows that are older than this are no refill; 0: any may be
+  Result<void> check_highest_number(std::int64_t horizon) {
     const auto now = std::chrono::steady_clock::now();
     if (warnings_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll || now < next_number_check_) return core::ok();
     next_number_check_ = now + kHighestNumberPoll;
-    FLEXI_TRY(const bool is_gone, outbox_.ends_before(progress_.last()));
-    if (is_gone) warnings_.row_gone(progress_.last());
+    FLEXI_TRY(const auto highest, outbox_.highest_row(std::numeric_limits<std::int64_t>::max(), horizon));
+    if (highest && highest->number < progress_.last() && highest->may_be_new) warnings_.row_gone(progress_.last());
+    return core::ok();
+  }
+
+  /// TRUNCATE that keeps the sequence gives the table a new file. So does VACUUM FULL, but its rows keep their age.
+  Result<void> check_rebuilt_table(std::int64_t file) {
+    FLEXI_TRY(const auto highest, outbox_.highest_row(progress_.last(), progress_.horizon));
+    changed_ = true;
+    if (!highest || !highest->may_be_new) return core::ok();
+    FLEXI_TRY(const bool is_same, has_last_row());  // otherwise reading reports it
+    if (is_same) warnings_.table_rebuilt(progress_.last(), static_cast<std::uint64_t>(file));
+    else if (highest->number < progress_.last()) warnings_.row_gone(progress_.last());
     return core::ok();
   }
 
@@ -194,7 +209,10 @@ class TableReader {
 
   void add(std::int64_t number, std::optional<std::string_view> message) {
     if (intake_.stopping()) return;
-    if (number > progress_.last()) progress_.last_checksum = message_checksum(message);
+    if (number > progress_.last()) {
+      progress_.last_checksum = message_checksum(message);
+      last_row_horizon_ = progress_.horizon;
+    }
     progress_.take(number);
     core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number), .schema = outbox_.schema()};
     if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
@@ -242,6 +260,7 @@ class TableReader {
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
   std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
+  std::int64_t last_row_horizon_ = progress_.horizon;  ///< from before the highest row was read
   std::chrono::steady_clock::time_point next_number_check_{};
   tables::CursorWarnings warnings_{intake_};
   bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();

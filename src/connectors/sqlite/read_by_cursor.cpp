@@ -123,10 +123,7 @@ class CursorReader {
       position_.ties = {};
       position_.hashes.clear();
     } else if (position_.storage == Value::Class::integer) {
-      FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
-      if (has_reached) return warn_if_changed(session, "may be read again");
-      FLEXI_TRY(const bool has_lower, has_any_row(session, " < "));
-      if (has_lower) warnings_.row_gone(position_.last().integer);
+      return check_last_row(session, "may be read again");
     }
     return core::ok();
   }
@@ -136,8 +133,11 @@ class CursorReader {
     return rows.step();
   }
 
-  /// A restore within the same file looks like an update of the last row read.
-  Result<void> warn_if_changed(Session& session, std::string_view consequence) {
+  /// A restore within the same file looks like an update or a delete of the last row read.
+  Result<void> check_last_row(Session& session, std::string_view consequence) {
+    FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
+    FLEXI_TRY(const bool ends_before, has_reached ? false : has_any_row(session, " < "));
+    if (ends_before) warnings_.row_gone(position_.last().integer);
     FLEXI_TRY(auto rows, select(session, " = "));
     FLEXI_TRY(const bool has_row, rows.step());
     if (has_row) warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
@@ -148,8 +148,7 @@ class CursorReader {
   Result<void> check_numbers(Session& session) {
     const auto last = position_.last().integer;
     const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
-    if (issued && issued.value() > 0 && issued.value() >= last)
-      return issued.value() > last ? warn_if_changed(session, tables::CursorWarnings::kContinues) : core::ok();
+    if (issued && issued.value() > 0 && issued.value() >= last) return check_last_row(session, tables::CursorWarnings::kContinues);
     FLEXI_TRY(auto highest,
               session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());

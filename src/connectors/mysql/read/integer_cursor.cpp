@@ -167,20 +167,29 @@ class IntegerCursorReader {
     const auto columns = runtime::murmur64(table.schema().str()), storage = runtime::murmur64(status.at(0)[1] + " " + id);
     const bool is_altered = std::exchange(position_.columns, columns) != columns, is_rebuilt = std::exchange(position_.storage, storage) != storage;
     if (!position_.has_rows()) return core::ok();
-    if (is_behind || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
+    FLEXI_TRY(const bool is_emptied, is_rebuilt&& hash == 0 ? has_no_earlier_row() : false);
+    if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
       intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
-    } else if (has_changed && hash != 0 && (is_rebuilt || id.empty())) {
+    } else if (hash != 0 && has_changed) {
       warnings_.row_changed(position_.last, hash);
+    } else if (hash != 0 && is_rebuilt) {
+      warnings_.table_rebuilt(position_.last, storage);
     } else if (has_changed && is_rebuilt) {
       warnings_.row_gone(position_.last);
-    } else if (hash == 0 && !has_counter && !warnings_.has_reported_gone(position_.last)) {
+    } else if (hash == 0 && !warnings_.has_reported_gone(position_.last)) {
       return check_highest_number();
     }
     return core::ok();
   }
 
-  /// Without a counter, as in a view, numbers that begin again look like a delete of the newest rows.
+  /// Then starting again repeats nothing.
+  Result<bool> has_no_earlier_row() {
+    FLEXI_TRY(const auto rows, scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ + " <= " + std::to_string(position_.last) + " LIMIT 1"));
+    return rows.empty();
+  }
+
+  /// Numbers that begin again without their counter look like a delete of the newest rows.
   Result<void> check_highest_number() {
     const auto last = std::to_string(position_.last);
     FLEXI_TRY(const auto is_lower, scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
