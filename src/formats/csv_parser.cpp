@@ -197,7 +197,7 @@ Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvL
   for (const auto& [column, type] : typed) {
     auto found = std::ranges::find(names, column);
     if (found == names.end()) found = std::ranges::find(names, runtime::in_lower_case(column), runtime::in_lower_case);
-    if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the table does not have");
+    if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the file does not have");
     types[static_cast<std::size_t>(found - names.begin())] = type;
   }
   auto cells = options.cells;

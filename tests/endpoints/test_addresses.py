@@ -18,6 +18,7 @@ from program import BINARY, clean_environment, run_cli
         ("file:a", "file:./a", "is also a source of this action"),
         ("*.csv", "all.csv", "would be read again"),
         ("gopher://host/x", "-", "cannot be a source: a source begins with "),
+        ("postgress://host/x/t", "-", "cannot be a source (did you mean postgres?)"),
         ("-", "gopher://host/x", "cannot be a destination: a destination begins with "),
         ("file:a?folow=yes", "-", 'has no option "folow": the options are '),
         ("file:a", "file:a", "is also a source of this action"),

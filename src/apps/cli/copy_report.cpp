@@ -23,8 +23,9 @@ bool is_terminal() { return ::isatty(STDERR_FILENO) != 0; }
 const char* erase_line() { return is_terminal() ? "\r\x1b[K" : ""; }
 
 std::string mirror_summary(const Copied& copied) {
-  return counted(copied.tables.size(), "table") + ": " + std::to_string(copied.read) + " rows and changes read, " + std::to_string(copied.written) +
-         " written, " + (copied.filtered == 0 ? "" : std::to_string(copied.filtered) + " filtered, ") + std::to_string(copied.waiting) + " waiting, " +
+  return counted(copied.tables.size(), "table") + ": " + std::to_string(copied.read) +
+         (copied.read == 1 ? " row or change read, " : " rows and changes read, ") + std::to_string(copied.written) + " written, " +
+         (copied.filtered == 0 ? "" : std::to_string(copied.filtered) + " filtered, ") + std::to_string(copied.waiting) + " waiting, " +
          std::to_string(copied.failed) + " failed";
 }
 
@@ -125,7 +126,7 @@ std::string CopyReport::bar(const Copied& copied) const {
   const auto fraction = std::min(copied.fraction_read, 1.0) * finished / (finished + static_cast<double>(copied.waiting));
   const auto filled = static_cast<std::size_t>(fraction * kBarWidth);
   return "[" + std::string(filled, '#') + std::string(kBarWidth - filled, ' ') + "] " + std::to_string(static_cast<int>(fraction * 100)) + "%, " +
-         (fraction > 0 ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
+         (fraction > 0 && copied.failure.empty() ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
 }
 
 void CopyReport::progress(const Copied& copied) {

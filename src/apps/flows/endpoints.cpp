@@ -2,6 +2,7 @@
 #include "apps/flows/endpoints.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/chained_actions.hpp"
@@ -26,6 +27,7 @@
 #include "connectors/s3/s3.hpp"
 #include "connectors/sqlite/sqlite.hpp"
 #include "connectors/syslog/syslog.hpp"
+#include "drivers/endpoint/suggestion.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
@@ -79,6 +81,13 @@ std::string schemes_with(auto Connector::*factory) {
     if (connector->*factory)
       for (auto scheme : connector->schemes) names.append(names.empty() ? "" : ", ").append(scheme).append(":");
   return names;
+}
+
+std::string suggest_scheme(const Endpoint& endpoint) {
+  std::set<std::string> schemes;
+  for (const auto* connector : kConnectors)
+    for (const auto scheme : connector->schemes) schemes.emplace(scheme);
+  return schemes.contains(endpoint.scheme) ? "" : drivers::suggestion(endpoint.scheme, std::move(schemes));
 }
 
 /// Removes an option that all sources have, because a connector refuses options that it does not know.
@@ -143,7 +152,8 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
     if (!parsed) return core::invalid_argument(address.secrets.hide(parsed.error().message));
     return nullptr;
   }
-  return endpoint.wrong("cannot be a destination: a destination begins with " + schemes_with(&Connector::destination) + ", " + core::list_schemes());
+  return endpoint.wrong("cannot be a destination" + suggest_scheme(endpoint) + ": a destination begins with " + schemes_with(&Connector::destination) + ", " +
+                        core::list_schemes());
 }
 
 bool is_own_service(const std::string& url) {
@@ -164,7 +174,8 @@ Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public
   auto id_field = extract_option(endpoint, "id");
   FLEXI_TRY(extract_placement(endpoint));
   auto* connector = connector_of(endpoint);
-  if (!connector || !connector->source) return endpoint.wrong("cannot be a source: a source begins with " + schemes_with(&Connector::source));
+  if (!connector || !connector->source)
+    return endpoint.wrong("cannot be a source" + suggest_scheme(endpoint) + ": a source begins with " + schemes_with(&Connector::source));
   if (connector != &kHttpConnector && !(entry.headers.empty() && entry.settings.empty()))
     return core::invalid_argument("has an entry with an unknown key: the keys are name, url and renamed_from");
   FLEXI_TRY(auto source, connector == &kHttpConnector ? make_http_source(entry, endpoint, public_only) : connector->source(endpoint));
