@@ -12,7 +12,9 @@ from change_support import Database, logical_server, mongo, shop  # noqa: F401, 
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from flow_support import action, serve  # noqa: F401
 from mirror_support import LOST_CHANGES
+from mirroring import run
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
+
 from waiting import eventually
 
 KEY = "o'\\\"é$1?"
@@ -191,6 +193,22 @@ def test_a_dropped_column_stays_with_one_warning(target, shop, tmp_path):
         shop.sql(f"{statement}; INSERT INTO t VALUES ({number}, 'a')")
         said = run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said
         assert said.count("keeps it until you drop it") == warnings and LOST_CHANGES not in said
+
+
+GENERATED = "CREATE TABLE g (id int PRIMARY KEY, w int GENERATED ALWAYS AS (id * 2) STORED); INSERT INTO g VALUES (1)"
+NOT_COPIED = 'the generated column "w" is not copied'
+
+
+def test_a_generated_column_is_created_or_reported(target, shop, tmp_path):
+    shop.sql(GENERATED)
+    said = run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said
+    assert (list(target.sql("SELECT * FROM g")), said.count(NOT_COPIED)) == (([(1, 2)], 0) if target.engine == "postgres" else ([(1,)], 1))
+
+
+def test_a_collection_reports_a_generated_column(mongo, shop, tmp_path):
+    shop.sql(GENERATED)
+    assert NOT_COPIED in run_copy(tmp_path, shop.url("?changes=g"), mongo.url(uuid.uuid4().hex, "apply=changes&create=yes"), "--drain").said
+    assert "generated columns, except into PostgreSQL: g.w" in run(tmp_path, "mirror", shop.url(), "new.db", "--dry-run").stdout
 
 
 def test_a_collection_without_a_definition_is_replaced(mongo, tmp_path):

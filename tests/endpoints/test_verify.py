@@ -80,6 +80,7 @@ def test_compares_what_a_mirror_copies(shop, other, tmp_path):
     states = {"absent": "missing", "child": "different", "computed": "different", "narrow": "different", "p": "equal", "s.A b": "equal"}
     assert {name: table["state"] for name, table in found.items()} == states
     assert (found["narrow"]["missing_columns"], found["p"]["extra_columns"], found["p"]["rows"]) == (["secret"], ["note"], 1)
+    assert (found["p"]["omitted_columns"], found["computed"]["omitted_columns"]) == (["g"], [])
     said = run(tmp_path, "verify", shop.url("?exclude=absent"), other.url(), "--exclude=c*", "--exclude=narrow").stdout
     assert "tables that only the mirror has: own\n" in said and "equal: 2 tables" in said
     assert list(verify(tmp_path, shop.url("/part"), shop.url("/computed"))) == ["part"]

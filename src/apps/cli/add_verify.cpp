@@ -59,6 +59,7 @@ void print_verdict_json(const Verdict& verdict, const std::string& command) {
     if (!table.error.empty()) json.field("error", table.error);
     add_names("missing_columns", table.missing_columns);
     add_names("extra_columns", table.extra_columns);
+    add_names("omitted_columns", table.omitted_columns);
     json.key("differences").begin_array();
     for (const auto& row : table.examples) {
       json.begin_object().field("kind", difference_name(row.kind)).key("key").raw(row.key).field("count", row.count);
@@ -86,6 +87,7 @@ void print_table_verdict(const TableVerdict& table) {
   if (unlisted > 0) std::cout << ", " << table.different << " different, " << table.missing << " missing, " << table.extra << " extra";
   std::cout << (table.lagged > 0 ? " (" + std::to_string(table.lagged) + " caught up meanwhile)\n" : "\n");
   print_names("  missing columns: ", table.missing_columns);
+  print_names("  generated columns that the mirror lacks: ", table.omitted_columns);
   print_names("  columns that only the mirror has: ", table.extra_columns);
   for (const auto& row : table.examples) {
     std::cout << "  " << difference_name(row.kind) << " " << printable(row.key) << (row.count > 1 ? " (" + std::to_string(row.count) + " times)" : "");

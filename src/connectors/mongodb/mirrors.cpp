@@ -6,6 +6,7 @@
 #include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/field_migration.hpp"
 #include "connectors/mongodb/native_objects.hpp"
+#include "drivers/changes/change_warnings.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -105,6 +106,8 @@ Result<void> Mirrors::define(const ControlEvent& event) {
   }
   FLEXI_TRY(alter_collection(context_, table, next));
   FLEXI_TRY(save_table(context_.connection, defined, context_.writer));
+  for (const auto& column : next.columns)
+    if (!column.generated.empty()) context_.warn(drivers::changes::omitted_column_warning(context_.address.name_of(table.collection), column.name));
   tables_[tables::display_name(next.schema, next.table)] = std::move(defined);
   return core::ok();
 }

@@ -18,8 +18,8 @@ namespace {
 bool is_json_column(const Column& column) { return column.category == 'U' && (column.base_type == "json" || column.base_type == "jsonb"); }
 
 core::Error missing_column(const Mirror& mirror, std::string_view name) {
-  return core::not_found("the table " + mirror.address.table + " has no column \"" + std::string(name) + "\". Changes wait until you add it: ALTER TABLE " +
-                         mirror.address.table + " ADD COLUMN " + pg::quoted_name(name) + " TYPE");
+  return core::not_found("the table " + mirror.address.table + " has no column \"" + std::string(name) + "\"" + drivers::changes::kIfRestored +
+                         ". Changes wait until you add it: ALTER TABLE " + mirror.address.table + " ADD COLUMN " + pg::quoted_name(name) + " TYPE");
 }
 
 /// A column that the change lacks may be the field's former name. Adding a new one would leave it NULL in the existing rows.

@@ -183,8 +183,9 @@ class ChangeApplier final : public Applier {
   }
 
   core::Error missing_column(std::string_view name) const {
-    return core::not_found("it has no column " + quoted_name(name) + ". Changes wait until you repeat the source's RENAME COLUMN, or run: ALTER TABLE " +
-                           quoted_name(table_name_) + " ADD COLUMN " + quoted_name(name));
+    return core::not_found("it has no column " + quoted_name(name) + drivers::changes::kIfRestored +
+                           ". Changes wait until you repeat the source's RENAME COLUMN, or run: ALTER TABLE " + quoted_name(table_name_) + " ADD COLUMN " +
+                           quoted_name(name));
   }
 
   /// Fills `key_` and the writer's row.

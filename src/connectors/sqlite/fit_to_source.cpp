@@ -82,6 +82,8 @@ Result<void> fit_table_to_source(Session& session, const WriteOptions& options, 
   FLEXI_TRY(migrate_table(session, std::move(wanted)));
   for (const auto& column : entry.definition.columns)
     if (is_same_source && column.number != -1 && !source.find(column.name) && table.find(column.name)) warnings.note_dropped_column(name, column.name);
+  for (const auto& column : source.columns)
+    if (!column.generated.empty() && !table.find(column.name)) warnings.note_omitted_column(name, column.name);
   if (leads) entry.definition = tables::with_dropped_columns(source, entry.definition);
   return entry.save(session, name);
 }

@@ -11,6 +11,10 @@ std::string with_restart_advice(const std::string& problem) {
   return problem + " use --restart. In a server, discard its backlog as in \"Restored tables\" (docs/guides/changes.md)";
 }
 
+std::string omitted_column_warning(const std::string& table, const std::string& column) {
+  return "the generated column \"" + column + "\" is not copied to " + table + ". If it is needed there, compute it from the other columns";
+}
+
 void ChangeWarnings::note_id(const std::string& table, const runtime::JsonMember& id) {
   const bool is_text = id.kind == runtime::JsonMember::Kind::string;
   if (has_text_ids_.try_emplace(table, is_text).first->second == is_text || !mixed_tables_.insert(table).second) return;

@@ -77,6 +77,7 @@ Result<ColumnMapping> ColumnMapping::of(Database& source_database, const Schema&
   for (const auto& column : columns) {
     const auto other = counterpart(column, mirror);
     if (!other && column.generated.empty() && !mapping.compares_documents) mapping.missing_columns.push_back(column.name);
+    if (!other && !column.generated.empty()) mapping.omitted_columns.push_back(column.name);
     if (!other || other->name == document_column) continue;
     mapping.source.columns.push_back(column);
     mapping.mirror.columns.push_back(*other);

@@ -22,6 +22,7 @@ struct ColumnMapping {
   bool compares_documents = false;
   bool has_document_keys = false;  ///< the mirror's key is document_key() of the source's
   std::vector<std::string> missing_columns{}, extra_columns{};
+  std::vector<std::string> omitted_columns{};  ///< generated ones that the mirror lacks
 
   bool is_exact() const { return source.table.engine == mirror.table.engine; }
   /// Scans a collection whose fields have columns of their own, because nothing else lists its fields.

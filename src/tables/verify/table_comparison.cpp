@@ -139,6 +139,7 @@ Result<void> TableComparison::compare() {
   if (verdict_.is_missing) return core::ok();
   FLEXI_TRY(mapping_, ColumnMapping::of(source_, table_, *mirror_table_));
   verdict_.missing_columns = mapping_.missing_columns;
+  verdict_.omitted_columns = mapping_.omitted_columns;
   verdict_.extra_columns = mapping_.extra_columns;
 
   SortedSides sides(options_.sort_bytes);

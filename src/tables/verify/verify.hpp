@@ -30,6 +30,7 @@ struct TableVerdict {
   std::string error{};  ///< why it could not be compared
   bool is_missing = false;
   std::vector<std::string> missing_columns{}, extra_columns{};
+  std::vector<std::string> omitted_columns{};  ///< generated ones that the mirror lacks
   std::uint64_t rows = 0;  ///< of the source
   std::uint64_t missing = 0, extra = 0, different = 0;
   std::uint64_t lagged = 0;  ///< they differed only at first

@@ -199,7 +199,8 @@ class ChangeApplier final : public Applier {
   }
 
   static core::Error missing_column(std::string_view name) {
-    return core::not_found("it has no column " + quoted_name(name) + ". Changes wait until you add it, or repeat the source's RENAME COLUMN");
+    return core::not_found("it has no column " + quoted_name(name) + drivers::changes::kIfRestored +
+                           ". Changes wait until you add it, or repeat the source's RENAME COLUMN");
   }
 
   /// Fills `row_`, and sets the writer's key.

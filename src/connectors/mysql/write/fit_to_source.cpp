@@ -37,6 +37,8 @@ class MirrorMigration {
     FLEXI_TRY(list.empty() ? core::ok() : session_.run_ddl(table_statement(table_, list)));
     for (const auto& column : entry_.definition.columns)
       if (is_same_source && column.number != -1 && !source_.find(column.name) && table_.find(column.name)) warnings.note_dropped_column(name, column.name);
+    for (const auto& column : source_.columns)
+      if (!column.generated.empty() && !table_.find_similar(column.name)) warnings.note_omitted_column(name, column.name);
     if (leads) {
       for (auto& column : entry_.definition.columns) column.number = -1;  // so that dropped ones are also remembered for a source without numbers
       entry_.definition = tables::with_dropped_columns(source_, entry_.definition);

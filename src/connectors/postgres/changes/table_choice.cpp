@@ -30,6 +30,8 @@ SELECT kind || ': ' || array_to_string((array_agg(DISTINCT name))[:20], ', ') ||
   SELECT 'rules', rulename::text, tableoid, oid FROM pg_rewrite WHERE ev_type <> '1' UNION ALL
   SELECT 'row security policies', polname::text, tableoid, oid FROM pg_policy UNION ALL
   SELECT 'row-level security', oid::regclass::text, tableoid, oid FROM pg_class WHERE relrowsecurity UNION ALL
+  SELECT 'generated columns, except into PostgreSQL', c.oid::regclass::text || '.' || attname, c.tableoid, c.oid
+  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE attgenerated <> '' AND NOT attisdropped AND NOT relispartition UNION ALL
   SELECT 'collations', collname::text, tableoid, oid FROM pg_collation UNION ALL
   SELECT 'large objects', oid::text, tableoid, oid FROM pg_largeobject_metadata UNION ALL
   SELECT 'indexes and constraints of single partitions', oid::regclass::text, tableoid, oid FROM pg_class c WHERE relispartition AND (
