@@ -119,6 +119,7 @@ class TableReader {
     if (truncated || *state.sequence < progress_.sequence) {
       FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
       if (position < progress_.last()) progress_.rewind(position);
+      warnings_.forget();
       changed_ = true;
     } else {
       FLEXI_TRY(progress_.table_file != 0 && new_table_file ? check_rebuilt_table(state.table_file) : check_highest_number(last_row_horizon_));

@@ -69,7 +69,11 @@ class CursorReader {
   bool has_started() const { return position_.storage != Value::Class::null; }
   bool knows_each_tie() const { return position_.hashes.size() == position_.ties.rows; }
   bool is_key() const { return relation_->table().key.size() == 1 && is_same_name(relation_->table().key.front(), options_.cursor); }
-  void start_again() { position_ = {.file = position_.file, .restarts = position_.restarts + 1}; }
+
+  void start_again() {
+    position_ = {.file = position_.file, .restarts = position_.restarts + 1};
+    warnings_.forget();
+  }
 
   Result<Statement> select(Session& session, const std::string& comparison) {
     const auto rows = "SELECT * FROM " + relation_->from(), order = " ORDER BY " + column_;

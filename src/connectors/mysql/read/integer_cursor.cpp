@@ -167,9 +167,10 @@ class IntegerCursorReader {
     const auto columns = runtime::murmur64(table.schema().str()), storage = runtime::murmur64(status.at(0)[1] + " " + id);
     const bool is_altered = std::exchange(position_.columns, columns) != columns, is_rebuilt = std::exchange(position_.storage, storage) != storage;
     if (!position_.has_rows()) return core::ok();
-    FLEXI_TRY(const bool is_emptied, is_rebuilt&& hash == 0 ? has_no_earlier_row() : false);
+    FLEXI_TRY(const bool is_emptied, hash == 0 && is_rebuilt ? has_no_earlier_row() : false);
     if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
+      warnings_.forget();
       intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
     } else if (hash != 0 && has_changed) {
       warnings_.row_changed(position_.last, hash);
