@@ -126,7 +126,7 @@ std::string CopyReport::bar(const Copied& copied) const {
   const auto fraction = std::min(copied.fraction_read, 1.0) * finished / (finished + static_cast<double>(copied.waiting));
   const auto filled = static_cast<std::size_t>(fraction * kBarWidth);
   return "[" + std::string(filled, '#') + std::string(kBarWidth - filled, ' ') + "] " + std::to_string(static_cast<int>(fraction * 100)) + "%, " +
-         (fraction > 0 && copied.failure.empty() ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
+         (fraction > 0 ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
 }
 
 void CopyReport::progress(const Copied& copied) {
