@@ -25,7 +25,7 @@ per_listener_settings true
 user {user}
 persistence true
 persistence_location {folder}/
-max_queued_messages 0
+max_queued_messages {queue_limit}
 log_type all
 listener {port} 127.0.0.1
 allow_anonymous true
@@ -47,6 +47,7 @@ class Mqtt(System):
         self.process = None
         self.reader = None
         self.subscribed_at = {}  # the server's process, by client; is_connected() stays true for a while after a kill
+        self.queue_limit = 0  # none
         self.extra = ""  # more of the server's configuration
         self.came = collections.defaultdict(list)
 
@@ -56,7 +57,7 @@ class Mqtt(System):
 
     def start(self) -> None:
         file = self.folder / "mosquitto.conf"
-        file.write_text(CONFIGURATION.format(port=self.port, folder=self.folder, user=getpass.getuser()) + self.extra)
+        file.write_text(CONFIGURATION.format(port=self.port, folder=self.folder, user=getpass.getuser(), queue_limit=self.queue_limit) + self.extra)
         with (self.folder / "server.log").open("ab") as log:
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "mosquitto", "-c", file], stdout=log, stderr=log)
         eventually(self.answers, "mosquitto listens")

@@ -2,6 +2,7 @@
 """What MQTT alone has: acknowledgements that wait for our queue, topic filters, logins and TLS."""
 
 import contextlib
+import re
 import sqlite3
 import subprocess
 
@@ -157,6 +158,34 @@ def test_a_lost_session_is_reported(mqtt, tmp_path):
         mqtt.kill()
         mqtt.start()
         eventually(lambda: "no longer has the session" in copy.said(), "the loss is reported")
+
+
+@pytest.mark.parametrize("version", ["5", "3.1.1"])
+@pytest.mark.parametrize(("limit", "published"), [(1000, 1234), (1000, 999), (600, 750), (0, 2500)])
+def test_messages_that_a_full_queue_drops_are_reported(mqtt, tmp_path, version, limit, published):
+    system, out = Mqtt(tmp_path), tmp_path / "out.jsonl"
+    system.queue_limit, system.version = limit, version
+    system.start()
+    kept = min(published, limit or published)
+
+    def publish_backlog():
+        for first in range(0, published, 100):
+            system.put("full", [Message(b"%d" % number) for number in range(first, min(first + 100, published))])
+
+    try:
+        system.create("full")
+        publish_backlog()
+        said = run_copy(tmp_path, system.source("full"), out, "--drain").said
+        assert (len(lines(out)), said.count("may have been dropped")) == (kept, kept == 1000)
+        publish_backlog()
+        with copying(tmp_path, system.source("full"), out) as copy:
+            eventually(lambda: len(lines(out)) == 2 * kept, "the backlog has arrived")
+            system.put("full", [Message(b"later")])
+            eventually(lambda: lines(out)[-1] == b"later", "a later message has arrived")
+            assert copy.stop() == 0
+            assert sum(map(int, re.findall(r'"records":(\d+)', copy.said()))) == published - kept
+    finally:
+        system.end()
 
 
 def test_stops_while_the_server_is_frozen(mqtt, tmp_path):

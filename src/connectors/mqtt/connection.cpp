@@ -29,7 +29,7 @@ namespace {
 
 constexpr milliseconds kConnectTimeout{1'000}, kStep{100};
 constexpr std::chrono::seconds kAnswer{4};
-constexpr int kKeepAliveSeconds = 60, kMostUnderWay = 1'000, kMostPacketsAtOnce = 1'000;
+constexpr int kKeepAliveSeconds = 60, kMostPacketsAtOnce = 1'000;
 constexpr int kSessionPresent = 1;  ///< a flag of CONNACK
 
 core::awaitable<void> knock(asio::io_context& context, std::string host, std::string& failure) {
@@ -131,8 +131,8 @@ Result<void> Connection::begin(const std::string& host, std::chrono::seconds kee
   if (!client) return core::internal(server_.name + ": " + std::strerror(errno));
   mosquitto_threaded_set(client, true);  // else it writes whenever it has something to say
   mosquitto_int_option(client, MOSQ_OPT_PROTOCOL_VERSION, server_.version_5 ? MQTT_PROTOCOL_V5 : MQTT_PROTOCOL_V311);
-  mosquitto_int_option(client, MOSQ_OPT_RECEIVE_MAXIMUM, kMostUnderWay);
-  mosquitto_int_option(client, MOSQ_OPT_SEND_MAXIMUM, kMostUnderWay);
+  mosquitto_int_option(client, MOSQ_OPT_RECEIVE_MAXIMUM, kMaxInFlight);
+  mosquitto_int_option(client, MOSQ_OPT_SEND_MAXIMUM, kMaxInFlight);
   mosquitto_int_option(client, MOSQ_OPT_TCP_NODELAY, 1);
   if (!server_.user.empty()) mosquitto_username_pw_set(client, server_.user.c_str(), server_.password.c_str());
   if (server_.secure) {

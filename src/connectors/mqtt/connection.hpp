@@ -33,6 +33,7 @@ class Listener {
 /// Lifetime/threads: one thread, which it blocks
 class Connection {
  public:
+  static constexpr int kMaxInFlight = 1'000;  ///< unacknowledged messages in each direction
   using Clock = std::chrono::steady_clock;
 
   /// @param keep  how long the server keeps the session, and messages for it, when we are away; 0: there is none

@@ -26,8 +26,8 @@ const Guarantee kSourceGuarantee{
         "A crash or a broken connection repeats at most 1,000 messages; with MQTT 3.1.1, the server's in-flight limit.",
         "The server keeps messages from the source's first connection on, if they have QoS 1 or 2. Before changing the topic, drain the old one.",
         "Retained messages arrive when the session first subscribes. The source reports a lost session, and a server that grants only QoS 0.",
-        "By default, mosquitto queues 1,000 messages (`max_queued_messages`) for a source that is disconnected or paused, and silently drops later "
-        "ones.",
+        "By default, mosquitto queues 1,000 messages (`max_queued_messages`) for a source that is disconnected or paused. The source warns of a backlog "
+        "of that size, and reports dropped messages when a later one arrives on the same connection.",
     }};
 
 const Guarantee kDestinationGuarantee{

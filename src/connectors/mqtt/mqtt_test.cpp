@@ -3,6 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+#include <set>
+#include <vector>
+
+#include "connectors/mqtt/drop_detector.hpp"
 #include "connectors/mqtt/properties.hpp"
 
 namespace flexi::connectors::mqtt {
@@ -16,6 +21,48 @@ std::string refusal_of_source(std::string_view url) {
 std::string refusal_of_destination(std::string_view url) {
   const auto destination = make_destination(drivers::Endpoint::parse(url).value());
   return destination ? "" : destination.error().message;
+}
+
+TEST(MqttDropDetector, CountsTheGapsOfAServerThatNumbersEveryMessage) {
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    std::mt19937 random(seed);
+    DropDetector detector(1'000);
+    std::uint64_t dropped = 0;
+    for (std::uint64_t sent = 0, number = random() % 65'535; sent < 140'000; ++sent, ++number) {
+      const auto gap = sent >= 100 && random() % 500 == 0 ? random() % 60'000 : 0;
+      if ((number + gap) % 65'535 > 1'000) {  // lower ids may be reused ones
+        number += gap;
+        dropped += gap;
+      }
+      detector.note(static_cast<int>(number % 65'535) + 1);
+      if (random() % 100 == 0) detector.note(static_cast<int>((number + 65'535 - random() % 1'000) % 65'535) + 1);  // sent again
+    }
+    EXPECT_EQ(detector.take_dropped(), dropped) << seed;
+    EXPECT_EQ(detector.take_dropped(), 0U);
+  }
+}
+
+TEST(MqttDropDetector, IgnoresServersThatReuseIdsOrChooseThemAtRandom) {
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    std::mt19937 random(seed);
+    DropDetector reusing(1'000), arbitrary(1'000);
+    std::set<int> free_ids;
+    for (int id = 1; id <= 1'000; ++id) free_ids.insert(id);
+    std::vector<int> in_flight;
+    for (int burst = 0; burst < 100; ++burst) {
+      DropDetector reconnected(1'000);
+      for (const int id : in_flight) reconnected.note(id);
+      EXPECT_EQ(reconnected.take_dropped(), 0U) << seed;
+      for (auto count = random() % 1'200; count > 0 && !free_ids.empty(); --count) {
+        reusing.note(in_flight.emplace_back(free_ids.extract(free_ids.begin()).value()));
+        arbitrary.note(static_cast<int>(random() % 65'535) + 1);
+      }
+      const auto acknowledged = in_flight.begin() + static_cast<std::ptrdiff_t>(random() % (in_flight.size() + 1));
+      free_ids.insert(in_flight.begin(), acknowledged);
+      in_flight.erase(in_flight.begin(), acknowledged);
+    }
+    EXPECT_EQ(reusing.take_dropped() + arbitrary.take_dropped(), 0U) << seed;
+  }
 }
 
 TEST(MqttEndpoint, SaysWhatIsWrongWithAnAddress) {

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "connectors/mqtt/connection.hpp"
+#include "connectors/mqtt/drop_detector.hpp"
 #include "connectors/mqtt/mqtt.hpp"
 
 namespace flexi::connectors::mqtt {
@@ -22,7 +23,8 @@ using Clock = Connection::Clock;
 
 namespace {
 
-constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kSilenceWhenDrained{1'000};
+constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kSilenceWhenDrained{1'000}, kDropReportInterval{10'000};
+constexpr std::int64_t kDefaultQueueLimit = 1'000;  ///< mosquitto's max_queued_messages
 constexpr std::string_view kNoSession = "-";
 
 struct SourceOptions : CommonOptions {
@@ -61,26 +63,49 @@ class Subscriber final : private Listener {
   Result<void> run(std::chrono::seconds session_expiry) {
     FLEXI_TRY(const auto connection, Connection::open(server_, session_expiry, *this, Clock::now() + kOpenTimeout));
     FLEXI_TRY(connection->subscribe());
+    auto ended = receive(*connection);
+    report_drops();
+    return ended;
+  }
+
+ private:
+  Result<void> receive(Connection& connection) {
     for (int idle_reads = 0; commit();) {
       if (!former_topic_.empty()) {
-        FLEXI_TRY(unsubscribe_from(*connection, std::exchange(former_topic_, {})));
+        FLEXI_TRY(unsubscribe_from(connection, std::exchange(former_topic_, {})));
       }
-      FLEXI_TRY(connection->write());
+      FLEXI_TRY(connection.write());
       if (intake_.stopping()) break;
       idle_ = true;
-      if (auto received = connection->read(kIdleWait); !received) {
+      if (auto received = connection.read(kIdleWait); !received) {
         push();  // messages with QoS 0 are not sent again
         return received;
       }
       if (idle_) finish_retained();
       // MQTT cannot tell how many messages are waiting.
       idle_reads = idle_ && subscribed_ ? idle_reads + 1 : 0;
-      if (idle_reads * kIdleWait >= kSilenceWhenDrained) intake_.report_caught_up();
+      if (Clock::now() >= next_drop_report_) report_drops();
+      if (idle_reads * kIdleWait < kSilenceWhenDrained) continue;
+      check_backlog();
+      intake_.report_caught_up();
     }
     return core::ok();
   }
 
- private:
+  void report_drops() {
+    const auto dropped = drops_.take_dropped();
+    if (dropped == 0) return;
+    next_drop_report_ = Clock::now() + kDropReportInterval;
+    intake_.report_lost(dropped, "the server skipped their packet ids, so they expired or its queue was full (in mosquitto, raise max_queued_messages)");
+  }
+
+  /// A drop leaves a gap only once a later message arrives, and --drain does not wait for one.
+  void check_backlog() {
+    if (std::exchange(has_caught_up_, true) || live_count_ != kDefaultQueueLimit) return;
+    intake_.report_notice("warning: " + server_.name + ": exactly 1,000 messages were waiting, which is mosquitto's default limit, so later ones may have " +
+                          "been dropped (raise its max_queued_messages)");
+  }
+
   bool wants_packets() const override { return !intake_.stopping(); }
 
   void on_connected(bool session_present) override {
@@ -101,6 +126,8 @@ class Subscriber final : private Listener {
 
   void on_message(const mosquitto_message& message, const mosquitto_property* properties) override {
     idle_ = false;
+    if (message.qos > 0) drops_.note(message.mid);
+    if (message.qos > 0 && !message.retain) ++live_count_;
     if (dropped_ || (message.retain && skip_retained_ && subscribed_)) return;
     if (skip_former_topic(message.topic)) return;
     if (!message.retain) finish_retained();
@@ -148,7 +175,10 @@ class Subscriber final : private Listener {
   std::string_view checkpoint_;  ///< for the next push
   bool subscribed_ = false, has_retained_ = false, skip_retained_ = false;
   std::string former_topic_;  ///< to unsubscribe from
-  bool has_skipped_ = false;
+  DropDetector drops_{Connection::kMaxInFlight};
+  Clock::time_point next_drop_report_{};
+  std::int64_t live_count_ = 0;  ///< messages with QoS 1 that were not retained ones
+  bool has_skipped_ = false, has_caught_up_ = false;
   bool idle_ = false, unpushed_ = false, dropped_ = false;
 };
 
