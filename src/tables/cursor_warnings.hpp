@@ -29,6 +29,8 @@ class CursorWarnings {
   void table_rebuilt(std::int64_t number, std::uint64_t storage) {
     warn({.number = number, .digest = storage}, "is in a table that was rebuilt", kContinues, {});
   }
+  /// So does an update that leaves the row's message as it was.
+  void row_rewritten(std::int64_t number, std::uint64_t transaction) { warn({.number = number, .digest = transaction}, "was written again", kContinues, {}); }
   /// After the position has moved back, the same finding is a new one.
   void forget() { last_.reset(); }
   bool has_reported_gone(std::int64_t number) const { return last_ == Finding{.number = number}; }

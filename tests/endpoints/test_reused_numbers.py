@@ -110,6 +110,17 @@ def test_each_refill_of_a_running_source_is_reported(database, tmp_path):
         assert [copy.said().count(f"row {finding}") for finding in ("2 has changed", "3 has changed", "4 is gone")] == [1, 1, 1]
 
 
+def test_a_finding_is_reported_again_after_the_cursor_has_moved_back(shop, tmp_path):
+    out = tmp_path / "out.jsonl"
+    shop.sql("CREATE TABLE t (id serial PRIMARY KEY, v int)")
+    with copying(tmp_path, shop.url("/t?poll=20ms"), out) as copy:
+        for count in (1, 2):
+            shop.sql("TRUNCATE t RESTART IDENTITY; INSERT INTO t (v) VALUES (0), (0)")
+            eventually(lambda count=count: out.exists() and out.read_text().count('"id":2') == count, "the rows arrive")
+            shop.sql("UPDATE t SET v = 1")
+            eventually(lambda count=count: copy.said().count("/t: row 2 has changed") == count, "the update is reported")
+
+
 def key_column(engine, has_counter):
     if not has_counter:
         return "int PRIMARY KEY"
@@ -144,6 +155,22 @@ def test_a_truncated_table_gets_the_same_last_row(engine, database, tmp_path):
     read_values(tmp_path, url("t"))
     sql("TRUNCATE t; INSERT INTO t VALUES (1, 2), (2, 0)")
     assert [read_values(tmp_path, url("t")) for _ in range(2)] == [([], True), ([], False)]
+
+
+@pytest.mark.parametrize("engine", ["postgres"])
+@pytest.mark.parametrize(("has_counter", "polls_when_empty"), list(itertools.product([True, False], repeat=2)))
+def test_an_emptied_postgres_table_gets_the_same_last_row(engine, database, tmp_path, has_counter, polls_when_empty):
+    url, sql = database
+    sql(f"CREATE TABLE t (id {key_column(engine, has_counter)}, v int); INSERT INTO t VALUES (1, 1), (2, 0)")
+    read_values(tmp_path, url("t"))
+    sql("DELETE FROM t")
+    if polls_when_empty:
+        read_values(tmp_path, url("t"))
+    sql("INSERT INTO t VALUES (1, 2), (2, 0)")
+    assert [read_values(tmp_path, url("t")) for _ in range(2)] == [([], True), ([], False)]
+    for statement in ("VACUUM FREEZE t", "VACUUM FULL t", "SELECT * FROM t FOR UPDATE"):
+        sql(statement)
+        assert read_values(tmp_path, url("t")) == ([], False), statement
 
 
 @pytest.mark.parametrize("engine", ["postgres"])

@@ -120,8 +120,8 @@ std::string Outbox::select() const {
   for (const auto i : schema_.json_columns())
     json_nulls += "CASE btrim(t." + quoted_name(schema_.schema().columns[i].name) + "::text) WHEN 'null' THEN '1' ELSE '0' END || ";
   // The comparison of oids hides the rows of a table that has just replaced ours.
-  return "SELECT " + cursor_ + "::bigint, " + json_nulls + bounds_flag(schema_.schema()) + message_ + " FROM " + address_->table + " AS t WHERE " +
-         literal(address_->table) + "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
+  return "SELECT " + cursor_ + "::bigint, " + (can_read_xmin_ ? "t.xmin, " : "'0'::xid, ") + json_nulls + bounds_flag(schema_.schema()) + message_ + " FROM " +
+         address_->table + " AS t WHERE " + literal(address_->table) + "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
 }
 
 Result<void> Outbox::begin_read() {
@@ -210,7 +210,7 @@ Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size
   // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would trigger JIT compilation.
   return stream("SELECT found.* FROM unnest((SELECT '{" + from + "}'::bigint[]), (SELECT '{" + to +
                     "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select() + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
-                    limited + ") AS found(number, message) ORDER BY gap.ordinal, found.number" + limited,
+                    limited + ") AS found(number, written_by, message) ORDER BY gap.ordinal, found.number" + limited,
                 limit, handler);
 }
 
@@ -254,7 +254,7 @@ Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Val
 /// Binary COPY sends one row per message: the field count (2 bytes), then each field after its length (4 bytes, -1 for NULL).
 /// A file header precedes the first row, and a field count of -1 follows the last.
 Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const RowHandler& handler) {
-  constexpr std::size_t kFileHeaderBytes = 19, kNumberAt = 6, kLengthAt = 14, kMessageAt = 18;
+  constexpr std::size_t kFileHeaderBytes = 19, kNumberAt = 6, kXminAt = 18, kLengthAt = 22, kMessageAt = 26;
   std::size_t header_bytes = kFileHeaderBytes, rows = 0;
   // A row is held back until the next one has another number: a checkpoint between two equal ones would skip the second.
   std::int64_t number = 0;
@@ -273,6 +273,7 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     release();
     ++rows;
     number = next;
+    xmin_ = boost::endian::load_big_u32(bytes + kXminAt);
     is_null = boost::endian::load_big_s32(bytes + kLengthAt) < 0;
     json_nulls_ = row.substr(kMessageAt, schema_.json_columns().size());
     row.remove_prefix(kMessageAt + json_nulls_.size());

@@ -35,10 +35,13 @@ class Outbox {
   static bool is_integer(const Column* column);
 
   Table& table() { return table_; }
+  const std::string& name() const { return address_->name; }
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
   /// Origin::schema of the row that a RowHandler has received.
   std::string_view schema() { return schema_.text(json_nulls_); }
+  /// The transaction that wrote that row. 0: it is hidden, as in a view.
+  std::uint32_t xmin() const { return xmin_; }
   /// Why rows or columns may be left out or changed. Empty: none will be.
   const std::vector<std::string>& warnings() const { return warnings_; }
   /// Whether a row that was read had an array that does not begin at 1.
@@ -82,6 +85,7 @@ class Outbox {
   std::vector<std::string> warnings_;
   RowSchema schema_;
   std::string json_nulls_;
+  std::uint32_t xmin_ = 0;
   bool reads_rows_ = false, binary_ = false, calls_functions_ = false, has_lost_bounds_ = false, can_read_xmin_ = false;
 };
 

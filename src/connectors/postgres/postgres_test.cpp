@@ -62,6 +62,12 @@ TEST(Progress, NoGapIsClosedBeforeSomebodyAskedWhoWrites) {
 
 TEST(Progress, ReadsTheOlderFormat) { EXPECT_EQ(Progress::parse("17 1 9 7 4 6").value().str(), "17 1 9 7 4 6 | 17 0 0 0 0"); }
 
+TEST(Progress, KeepsTheStoredFormatOfTheLastRowsTransaction) {
+  const std::string stored = "17 1 9 7 4 6 | 18 900 20 21 123456789 4294967295";
+  EXPECT_EQ(Progress::parse(stored).value().last_xmin, 4'294'967'295U);
+  EXPECT_EQ(Progress::parse(stored).value().str(), stored);
+}
+
 TEST(Progress, IsTakenUp) {
   Progress progress;
   progress.table = 17;

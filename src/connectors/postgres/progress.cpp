@@ -34,6 +34,7 @@ void Progress::rewind(std::int64_t number) {
   ++restarts;
   last_ = number;
   last_checksum = 0;
+  last_xmin = 0;
   std::erase_if(gaps_, [number](auto& gap) { return gap.from > number; });
   if (!gaps_.empty()) gaps_.back().to = std::min(gaps_.back().to, number);
 }
@@ -43,6 +44,7 @@ std::string Progress::str() const {
   text << table << ' ' << restarts << ' ' << sequence << ' ' << last_;
   for (auto& gap : gaps_) text << ' ' << gap.from << ' ' << gap.to;
   text << " | " << relation << ' ' << horizon << ' ' << table_file << ' ' << sequence_file << ' ' << last_checksum;
+  if (last_xmin != 0) text << ' ' << last_xmin;
   return text.str();
 }
 
@@ -54,6 +56,7 @@ std::optional<Progress> Progress::parse(const std::string& text) {
   in.clear();
   progress.relation = progress.table;
   if (char bar = 0; in >> bar) in >> progress.relation >> progress.horizon >> progress.table_file >> progress.sequence_file >> progress.last_checksum;
+  in >> progress.last_xmin;
   return progress;
 }
 

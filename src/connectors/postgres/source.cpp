@@ -89,13 +89,15 @@ class TableReader {
       restored = !inserted_again;
     }
     if (!restored) {
-      if (progress_.last() != Progress::kBeforeAll) intake_.report_notice("warning: the table or view was replaced, so all its rows are read");
+      if (progress_.last() != Progress::kBeforeAll)
+        intake_.report_notice("warning: " + outbox_.name() + ": the table or view was replaced, so all its rows are read");
       progress_ = {};
       progress_.table = outbox_.oid();
     }
     progress_.relation = outbox_.oid();
     progress_.sequence = Progress::kBeforeAll;
     progress_.sequence_file = 0;
+    progress_.last_xmin = 0;
     changed_ = true;
     return true;
   }
@@ -147,6 +149,7 @@ class TableReader {
     FLEXI_TRY(const auto highest, outbox_.highest_row(progress_.last(), progress_.horizon));
     changed_ = true;
     if (!highest || !highest->may_be_new) return core::ok();
+    progress_.last_xmin = 0;
     FLEXI_TRY(const bool is_same, has_last_row());  // otherwise reading reports it
     if (is_same) warnings_.table_rebuilt(progress_.last(), static_cast<std::uint64_t>(file));
     else if (highest->number < progress_.last()) warnings_.row_gone(progress_.last());
@@ -190,11 +193,19 @@ class TableReader {
     const bool compares = progress_.last_checksum != 0;
     const auto on_row = [&](std::int64_t number, auto message) {
       if (number > last && page_rows_ < page_limit_) add(number, message);
-      if (number > last) return;
-      if (const auto checksum = message_checksum(message); checksum != progress_.last_checksum)
-        warnings_.row_changed(last, checksum, tables::CursorWarnings::kContinues, ". To follow updates, use a timestamp cursor or ?changes=");
+      if (number <= last) check_last_row(message);
     };
     return outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
+  }
+
+  void check_last_row(std::optional<std::string_view> message) {
+    const auto checksum = message_checksum(message);
+    const auto former_xmin = std::exchange(progress_.last_xmin, outbox_.xmin());
+    const bool is_rewritten = former_xmin != 0 && outbox_.xmin() != 0 && former_xmin != outbox_.xmin();
+    changed_ |= is_rewritten;
+    if (checksum != progress_.last_checksum)
+      warnings_.row_changed(progress_.last(), checksum, tables::CursorWarnings::kContinues, ". To follow updates, use a timestamp cursor or ?changes=");
+    else if (is_rewritten) warnings_.row_rewritten(progress_.last(), outbox_.xmin());
   }
 
   /// Pushes the page and sizes the next one. @return whether the page was full
@@ -212,6 +223,7 @@ class TableReader {
     if (intake_.stopping()) return;
     if (number > progress_.last()) {
       progress_.last_checksum = message_checksum(message);
+      progress_.last_xmin = outbox_.xmin();
       last_row_horizon_ = progress_.horizon;
     }
     progress_.take(number);
@@ -263,7 +275,7 @@ class TableReader {
   std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
   std::int64_t last_row_horizon_ = progress_.horizon;  ///< from before the highest row was read
   std::chrono::steady_clock::time_point next_number_check_{};
-  tables::CursorWarnings warnings_{intake_};
+  tables::CursorWarnings warnings_{intake_, outbox_.name()};
   bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
