@@ -65,7 +65,8 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   return count;
 }
 
-Result<void> ChangeApplier::check_samples(const Mirror& mirror, SampleKind kind) {
+Result<void> ChangeApplier::check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing, SampleKind kind) {
+  if (!warnings_.samples().note(mirror.name, change, outgoing)) return core::ok();
   return warnings_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kind, kStatementTimeout));
 }
 
@@ -94,7 +95,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
   FLEXI_TRY(check_source(*mirror, event->mark));
   if (event->kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
   FLEXI_TRY(converter_.convert(*event, *mirror));
-  FLEXI_TRY(warnings_.samples().note(mirror->name, *event, outgoing) ? check_samples(*mirror, SampleKind::row) : core::ok());
+  FLEXI_TRY(check_samples(*mirror, *event, outgoing, SampleKind::row));
   const bool removes = event->kind == ChangeEvent::Kind::remove;
   FLEXI_TRY(removes || event->unchanged.empty() ? enqueue(*mirror, removes ? Operation::remove : write_operation(*mirror, is_snapshot_row(outgoing)))
                                                 : update_partly(*mirror, event->is_insert));
@@ -152,12 +153,12 @@ Result<void> ChangeApplier::check_keyless_snapshot(const Mirror& mirror, std::st
 }
 
 Result<void> ChangeApplier::add_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
-  const bool inserts = change.before.kind == ChangeEvent::Kind::none, removes = change.after.kind == ChangeEvent::Kind::none;
-  const auto& event = inserts ? change.after : change.before;
+  const bool inserts = !change.has_before(), removes = !change.has_after();
+  const auto& event = change.any_event();
   FLEXI_TRY(const auto* found, mirror_of(event));
   const auto& mirror = *found;
   FLEXI_TRY(converter_.convert(event, mirror));
-  FLEXI_TRY(warnings_.samples().note(mirror.name, change, outgoing) ? check_samples(mirror, SampleKind::count) : core::ok());
+  FLEXI_TRY(check_samples(mirror, change, outgoing, SampleKind::count));
   FLEXI_TRY(change.snapshot_lsn.empty() || outgoing.by_id || mirror.is_defined ? core::ok() : check_keyless_snapshot(mirror, change.snapshot_lsn));
   if (inserts) return enqueue(mirror, write_operation(mirror, options_.create));
   FLEXI_TRY(flush(mirror));

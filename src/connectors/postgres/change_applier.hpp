@@ -46,7 +46,7 @@ class ChangeApplier {
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
   core::Result<void> check_source(const Mirror& mirror, drivers::changes::SourceMark mark);
-  core::Result<void> check_samples(const Mirror& mirror, SampleKind kind);
+  core::Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing, SampleKind kind);
   core::Result<void> take_samples();
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
   core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing);

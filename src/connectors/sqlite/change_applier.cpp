@@ -114,7 +114,10 @@ class ChangeApplier final : public Applier {
     return mirror.writer.sample_query(key_);
   }
 
-  Result<void> check_samples(const Mirror& mirror) { return warnings_.samples().check(table_name_, sample_reader(session_, mirror.writer.table())); }
+  Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing) {
+    if (!warnings_.samples().note(table_name_, change, outgoing)) return core::ok();
+    return warnings_.samples().check(table_name_, sample_reader(session_, mirror.writer.table()));
+  }
 
   Result<void> apply_change(const core::Outgoing& outgoing) {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record));
@@ -125,7 +128,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
     FLEXI_TRY(convert(event, *mirror));
-    FLEXI_TRY(warnings_.samples().note(table_name_, event, outgoing) ? check_samples(*mirror) : core::ok());
+    FLEXI_TRY(check_samples(*mirror, event, outgoing));
     if (event.kind == ChangeEvent::Kind::remove) return mirror->writer.remove(key_);
     if (!event.is_document) return mirror->writer.upsert(key_);
     FLEXI_TRY(mirror->writer.remove(key_));  // a field that the document lacks resets its column
@@ -156,20 +159,19 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
-    const bool has_before = change.before.kind != ChangeEvent::Kind::none;
-    FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after, outgoing));
-    FLEXI_TRY(warnings_.samples().note(table_name_, change, outgoing) ? check_samples(*mirror) : core::ok());
+    FLEXI_TRY(auto* mirror, mirror_of(change.any_event(), outgoing));
+    FLEXI_TRY(check_samples(*mirror, change, outgoing));
     if (writer_name_.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && (!options_.create || mirror->entry.definition.columns.empty())) {
       FLEXI_TRY(check_first_snapshot(change.snapshot_lsn));
     }
-    if (has_before) {
+    if (change.has_before()) {
       FLEXI_TRY(convert(change.before, *mirror));
       FLEXI_TRY(const bool was_there, mirror->writer.remove_one());
       if (!was_there)
         return core::invalid_argument(drivers::changes::with_restart_advice("it has no key, and no row equals the one that was changed: restore the row, or"));
     }
-    if (change.after.kind == ChangeEvent::Kind::none) return core::ok();
+    if (!change.has_after()) return core::ok();
     FLEXI_TRY(convert(change.after, *mirror));
     return mirror->writer.insert();
   }

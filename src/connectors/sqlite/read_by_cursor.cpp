@@ -132,19 +132,17 @@ class CursorReader {
     return core::ok();
   }
 
-  Result<bool> has_any_row(Session& session, const std::string& comparison) {
-    FLEXI_TRY(auto rows, select(session, comparison));
-    return rows.step();
-  }
-
   /// A restore within the same file looks like an update or a delete of the last row read.
   Result<void> check_last_row(Session& session, std::string_view consequence) {
-    FLEXI_TRY(const bool has_reached, has_any_row(session, " >= "));
-    FLEXI_TRY(const bool ends_before, has_reached ? false : has_any_row(session, " < "));
-    if (ends_before) warnings_.row_gone(position_.last().integer);
-    FLEXI_TRY(auto rows, select(session, " = "));
-    FLEXI_TRY(const bool has_row, rows.step());
-    if (has_row) warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
+    FLEXI_TRY(auto rows, select(session, " >= "));
+    FLEXI_TRY(const bool has_reached, rows.step());
+    if (has_reached) {
+      if (is_tie(rows.row()[cursor_index_])) warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
+      return core::ok();
+    }
+    FLEXI_TRY(auto earlier, select(session, " < "));
+    FLEXI_TRY(const bool has_earlier, earlier.step());
+    if (has_earlier) warnings_.row_gone(position_.last().integer);
     return core::ok();
   }
 

@@ -53,6 +53,11 @@ struct KeylessChange {
   /// Each is described like an insert of that row. Kind::none: there is no such row.
   ChangeEvent before{}, after{};
   std::string_view snapshot_lsn{};  ///< empty unless the row is part of a snapshot
+
+  bool has_before() const { return before.kind != ChangeEvent::Kind::none; }
+  bool has_after() const { return after.kind != ChangeEvent::Kind::none; }
+  /// One that names the table.
+  const ChangeEvent& any_event() const { return has_before() ? before : after; }
 };
 
 /// Exactly one is set.
@@ -61,10 +66,7 @@ struct ParsedChange {
   const KeylessChange* keyless = nullptr;
 
   /// One that names the table.
-  const ChangeEvent& any_event() const {
-    if (!keyless) return *event;
-    return keyless->before.kind == ChangeEvent::Kind::none ? keyless->after : keyless->before;
-  }
+  const ChangeEvent& any_event() const { return keyless ? keyless->any_event() : *event; }
 };
 
 /// Lifetime/threads: one thread

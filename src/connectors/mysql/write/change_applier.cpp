@@ -121,13 +121,14 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_source(*mirror, event.mark));
     if (event.kind == ChangeEvent::Kind::truncate) return is_first ? truncate(*mirror) : Outcome::postponed;
     FLEXI_TRY(convert(event, *mirror));
-    FLEXI_TRY(warnings_.samples().note(table_name_, event, outgoing) ? check_samples(*mirror) : core::ok());
+    FLEXI_TRY(check_samples(*mirror, event, outgoing));
     auto& writer = mirror->writer;
     FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_) : event.unchanged.empty() ? writer.write(row_) : writer.write_partial(row_));
     return Outcome::queued;
   }
 
-  Result<void> check_samples(const Mirror& mirror) {
+  Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing) {
+    if (!warnings_.samples().note(table_name_, change, outgoing)) return core::ok();
     FLEXI_TRY(session_.finish_write());
     return warnings_.samples().check(table_name_, sample_reader(session_, mirror.table));
   }
@@ -170,21 +171,20 @@ class ChangeApplier final : public Applier {
   }
 
   Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
-    const bool has_before = change.before.kind != ChangeEvent::Kind::none;
-    FLEXI_TRY(auto* mirror, mirror_of(has_before ? change.before : change.after));
-    FLEXI_TRY(warnings_.samples().note(table_name_, change, outgoing) ? check_samples(*mirror) : core::ok());
+    FLEXI_TRY(auto* mirror, mirror_of(change.any_event()));
+    FLEXI_TRY(check_samples(*mirror, change, outgoing));
     if (delivery_.writer.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && mirror->entry.definition.columns.empty() && mirror->checked_snapshot != change.snapshot_lsn) {
       FLEXI_TRY(mirror->writer.flush());
       FLEXI_TRY(check_first_snapshot(mirror->checked_snapshot = change.snapshot_lsn));
     }
-    if (has_before) {
+    if (change.has_before()) {
       FLEXI_TRY(convert(change.before, *mirror));
       FLEXI_TRY(const bool was_there, mirror->writer.remove_one(row_));
       if (!was_there)
         return core::invalid_argument(drivers::changes::with_restart_advice("it has no key, and no row equals the one that was changed: restore the row, or"));
     }
-    if (change.after.kind == ChangeEvent::Kind::none) return Outcome::queued;
+    if (!change.has_after()) return Outcome::queued;
     FLEXI_TRY(convert(change.after, *mirror));
     FLEXI_TRY(mirror->writer.write(row_));
     return Outcome::queued;
