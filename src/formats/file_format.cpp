@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <cctype>
 #include <utility>
+#include <vector>
 
+#include "formats/container_formats.hpp"
 #include "formats/registry.hpp"
+#include "runtime/config/spelling.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::formats {
@@ -46,6 +49,21 @@ core::Result<void> check_extension(std::string_view path) {
   const auto extension = extension_of(without_compression_extension(path));
   if (std::ranges::count(kUnsupported, extension) == 0) return core::ok();
   return core::invalid_argument("." + extension + " files are not supported: use CSV, JSON or plain lines, uncompressed or as .gz or .zst");
+}
+
+std::string_view intended_extension(std::string_view path) {
+  const auto typed = extension_of(without_compression_extension(path));
+  std::vector<std::string_view> known;
+  for (const auto* format : container_formats()) known.push_back(format->name);
+  for (const auto& format : record_formats()) known.insert(known.end(), std::begin(format.extensions), std::end(format.extensions));
+  if (typed.empty() || std::ranges::count(known, typed) > 0) return {};
+  // Many extensions of three letters differ in only one.
+  const auto is_near = [&typed](std::string_view extension) {
+    return std::ranges::is_permutation(typed, extension) ||
+           (typed.size() > 3 && (extension.starts_with(typed) || runtime::edit_distance(typed, extension) == 1));
+  };
+  const auto found = std::ranges::find_if(known, is_near);
+  return found == known.end() ? std::string_view() : *found;
 }
 
 Format format_named(std::string_view name, std::string_view path) {

@@ -16,6 +16,8 @@ enum class Compression { none, gzip, zstd };
 Format format_of_path(std::string_view path);
 /// @return invalid_argument for spreadsheets, archives and other formats that would be misread as lines
 core::Result<void> check_extension(std::string_view path);
+/// The known extension that an unknown one resembles, such as "parquet" for "o.parqet". Empty: there is none.
+std::string_view intended_extension(std::string_view path);
 Compression compression_of_path(std::string_view path);
 std::string_view without_compression_extension(std::string_view path);
 /// @param name the option `format`; empty: `lines`

@@ -239,6 +239,25 @@ def test_mistakes_in_sqlite_and_mirrors_end_a_first_run(shop, pg_database, tmp_p
     expect_exits(tmp_path, [("shop.db", f"{shop}x", f"did you mean {pg_database.name}?"), ("shop.db?changes=ordrs", shop, "did you mean orders?")], "mirror")
 
 
+def expect_suggested_key(folder, table):
+    """The address `table` ends with ? or &."""
+    said = copy(folder, "-", f"{table}create=yes&upsert=orderid", stdin=b'{"order_id":1}\n', status=1).said
+    assert 'names the field "orderid", which the message does not have (did you mean order_id?)' in said
+
+
+def test_a_mistyped_key_of_a_new_table_gets_a_suggestion(shop, tmp_path):
+    for table in (f"{shop}/new?", "shop.db?table=new&"):
+        expect_suggested_key(tmp_path, table)
+
+
+def test_a_mistyped_extension_causes_a_warning(tmp_path):
+    mistakes = {"o.parqet": "parquet", "o.parq": "parquet", "o.cvs": "csv", "o.CVS.gz": "csv", "o.josn": "json", "o.arvo": "avro"}
+    for name, meant in mistakes.items():
+        assert f"(did you mean .{meant}?" in copy(tmp_path, "-", name, stdin=b'{"n":1}\n').said
+    for name in ("o", "o.log", "o.txt", "o.out", "o.error", "o.jsonl", "o.json", "o.tsv", "o.csv.1", "p.cvs?format=lines", "file:q.cvs"):
+        assert "did you mean" not in copy(tmp_path, "-", name, stdin=b'{"n":1}\n').said
+
+
 def test_a_missing_redis_stream_ends_a_first_copy_or_is_a_warning(redis, tmp_path):
     redis.put("orders", [Message(b"1")])
     wrong_login = redis.destination("orders").replace("//", "//nobody:wrong@")
@@ -281,6 +300,7 @@ def test_mistakes_in_mysql_end_a_first_copy(system, tmp_path):
         url("shop/suppliers").replace("@", "x@"): "denied",
     }
     expect_exits(tmp_path, [case for wrong, hint in mistakes.items() for case in (("in", wrong, hint), (wrong, "out", hint))])
+    expect_suggested_key(tmp_path, url("shop/new") + "?")
 
 
 def test_a_script_waits_for_a_table_and_so_does_a_later_run(shop, pg_database, tmp_path):

@@ -7,6 +7,7 @@
 #include "connectors/file/checkpoint.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/templated_destination.hpp"
+#include "formats/file_format.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -19,6 +20,12 @@ std::string describe_marks(const std::string& checkpoint) {
   const auto& last = *std::ranges::max_element(marks.rbegin(), marks.rend(), {}, [](auto& mark) { return std::pair(mark.position.offset > 0, mark.since); });
   const auto place = "after line " + std::to_string(last.position.lines) + ", byte " + std::to_string(last.position.offset);
   return marks.size() == 1 ? place : place + " of " + std::filesystem::path(last.name).filename().string();
+}
+
+std::string extension_warning(const drivers::Endpoint& endpoint) {
+  const auto intended = endpoint.option("format") == "auto" ? formats::intended_extension(endpoint.path) : "";
+  if (intended.empty()) return {};
+  return "has an unknown extension, and is taken as plain lines (did you mean ." + std::string(intended) + "? Otherwise name its ?format=)";
 }
 
 const Guarantee kSourceGuarantee{
@@ -49,6 +56,7 @@ const Connector kConnector{
     .addressing = {.path_is_file = true},
     .source = make_source,
     .destination = make_destination,
+    .warning = extension_warning,
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_marks,
     .placement = Connector::Placement::host,

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <optional>
 
 #include "connectors/sqlite/converter.hpp"
@@ -97,6 +98,14 @@ class RowApplier final : public Applier {
     return converter_.convert({.name = {}, .kind = runtime::JsonMember::Kind::string, .text = json}, *payload_);
   }
 
+  /// Why create=yes has made no table for the parsed row.
+  core::Error missing_key() const {
+    for (const auto& name : runtime::parse_list(options_.upsert))
+      if (std::ranges::none_of(parser_.members(), [&name](auto& field) { return is_same_name(field.name, name); }))
+        return core::invalid_argument(drivers::missing_upsert_field(name, parser_.members()));
+    return core::invalid_argument("the row has no value for the key " + options_.upsert);
+  }
+
   Result<void> convert(const core::Outgoing& outgoing) {
     writer_->begin_row();
     if (payload_) {
@@ -106,7 +115,7 @@ class RowApplier final : public Applier {
     }
     if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
       return core::invalid_argument("a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
-    if (!writer_->table().exists()) return core::invalid_argument("the row has no value for the key " + options_.upsert);
+    if (!writer_->table().exists()) return missing_key();
     FLEXI_TRY(const auto* schema, schemas_.get(outgoing.schema));
     cells_ = runtime::with_cell_format(options_.cells, outgoing.cell_format);
     converter_.begin_row({.schema = schema, .cells = &cells_, .is_csv_row = outgoing.is_csv_row});

@@ -7,8 +7,6 @@
 
 namespace flexi::runtime {
 
-namespace {
-
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
@@ -22,8 +20,6 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   }
   return row[b.size()];
 }
-
-}  // namespace
 
 const std::string* nearest_name(const std::string& typed, const std::set<std::string>& known) {
   const std::string* nearest = nullptr;

@@ -12,6 +12,7 @@
 #include "connectors/mysql/write/column_types.hpp"
 #include "connectors/mysql/write/exact_values.hpp"
 #include "connectors/mysql/write/registry.hpp"
+#include "drivers/endpoint/suggestion.hpp"
 #include "runtime/text/cell_format.hpp"
 #include "tables/parsed_schemas.hpp"
 
@@ -130,7 +131,7 @@ class RowsPlan {
     }
     for (const auto& name : runtime::parse_list(options_.upsert)) {
       const auto* column = future_.find_similar(name);
-      if (!column) return core::invalid_argument("the option upsert names the field " + quoted_name(name) + ", which the message does not have");
+      if (!column) return core::invalid_argument(drivers::missing_upsert_field(name, parser_.members()));
       future_.key.push_back(column->name);
       by_field_.at(column->name)->is_key = true;
     }

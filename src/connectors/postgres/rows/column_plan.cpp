@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "drivers/endpoint/suggestion.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_format.hpp"
 
@@ -57,7 +58,7 @@ Result<void> ColumnPlan::find_key() {
   for (const auto& name : runtime::parse_list(options_.upsert)) {
     const auto* column = column_of_field(table_.oid == 0 ? future : table_, name, false);
     if (!column) column = future.find(column_name_for(name));
-    if (!column) return core::invalid_argument("the option upsert names the field \"" + name + "\", which the message does not have");
+    if (!column) return core::invalid_argument(drivers::missing_upsert_field(name, parser_.members()));
     key_.push_back(column->name);
   }
   return core::ok();
