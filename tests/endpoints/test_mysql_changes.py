@@ -245,6 +245,18 @@ def test_without_snapshots_a_gap_is_reported(feed):
     assert "binlog_format" in feed.said
 
 
+def test_a_logged_statement_in_another_database_causes_a_warning(feed):
+    other, name = MysqlDatabase(feed.source.server), feed.source.name
+    feed.source.sql("CREATE TABLE t (id int PRIMARY KEY)")
+    other.sql(f"CREATE TABLE u (id int); CREATE TRIGGER copy_id AFTER INSERT ON u FOR EACH ROW INSERT INTO {name}.t VALUES (NEW.id)")
+    feed.drain()
+    other.sql("INSERT INTO u VALUES (1)")
+    assert (brief(feed.drain()), "binlog_format" in feed.said) == ("c1", False)
+    other.sql("SET binlog_format = STATEMENT; INSERT INTO u VALUES (2); INSERT INTO u VALUES (3)")
+    feed.drain()
+    assert feed.said.count(f"If it wrote to {name} through a trigger") == 1
+
+
 def test_check_config_prints_what_is_missing(feed):
     sql, user = feed.source.sql, feed.source.name
     sql(f"CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); CREATE USER {user} IDENTIFIED BY 'x'; GRANT SELECT ON t TO {user}")

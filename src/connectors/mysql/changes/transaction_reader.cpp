@@ -109,8 +109,12 @@ void TransactionReader::note_statement_write(const Event& event, const std::stri
   const auto normal_text = server.normal(text), default_database = server.normal(std::string(event.database));
   const auto concerns = [&](const std::string& database) { return default_database == database || normal_text.find(database) != std::string::npos; };
   if (!concerns(server.normal(server.database())) &&
-      std::ranges::none_of(capture_.choice.cascades.by_parent(), [&](auto& entry) { return concerns(entry.first.database); }))
+      std::ranges::none_of(capture_.choice.cascades.by_parent(), [&](auto& entry) { return concerns(entry.first.database); })) {
+    if (default_database != "mysql" && normal_text.find(" mysql.") == std::string::npos)  // hosted servers log their heartbeats there
+      capture_.writer.warn_once("a session in another database logged a statement instead of its rows (see its binlog_format). If it wrote to " +
+                                server.database() + " through a trigger, view or function, those changes are missing");
     return;
+  }
   writes_.tables.emplace();
   writes_.defect = "a session logged a statement instead of its rows (see its binlog_format)";
 }
