@@ -205,6 +205,15 @@ def test_a_generated_column_is_created_or_reported(target, shop, tmp_path):
     assert (list(target.sql("SELECT * FROM g")), said.count(NOT_COPIED)) == (([(1, 2)], 0) if target.engine == "postgres" else ([(1,)], 1))
 
 
+def test_a_collection_reports_a_dropped_column(mongo, shop, tmp_path):
+    url = mongo.url(uuid.uuid4().hex, "apply=changes&create=yes")
+    shop.sql("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)")
+    for statement, dropped in (("SELECT", []), ("ALTER TABLE t RENAME a TO c", []), ("ALTER TABLE t DROP b", ["b"]), ("ALTER TABLE t ADD d int", [])):
+        shop.sql(f"{statement}; UPDATE t SET id = id")
+        said = run_copy(tmp_path, shop.url("?changes=t"), url, "--drain").said
+        assert re.findall(r'no longer has the column "(\w+)"', said) == dropped
+
+
 def test_a_collection_reports_a_generated_column(mongo, shop, tmp_path):
     shop.sql(GENERATED)
     assert NOT_COPIED in run_copy(tmp_path, shop.url("?changes=g"), mongo.url(uuid.uuid4().hex, "apply=changes&create=yes"), "--drain").said

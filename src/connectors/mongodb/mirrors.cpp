@@ -13,6 +13,20 @@ namespace flexi::connectors::mongodb {
 using core::Result;
 using tables::ControlEvent;
 
+namespace {
+
+/// Where the documents differ from the source's rows. @param former the definition that the existing documents follow
+void warn_of_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next, const drivers::WarningReporter::Warn& warn) {
+  for (const auto& column : next.columns)
+    if (!column.generated.empty()) warn(drivers::changes::omitted_column_warning(collection, column.name));
+  for (const auto& column : former.columns) {
+    const auto succeeds = [&](auto& other) { return other.name == column.name || former_column(former, other) == &column; };
+    if (column.generated.empty() && std::ranges::none_of(next.columns, succeeds)) warn(drivers::changes::dropped_column_warning(collection, column.name));
+  }
+}
+
+}  // namespace
+
 Result<void> Mirrors::load(const std::string& former_writer) {
   if (!context_.options.create) return core::ok();
   FLEXI_TRY(const auto stored, load_tables(context_.connection, context_.writer, former_writer));
@@ -106,8 +120,7 @@ Result<void> Mirrors::define(const ControlEvent& event) {
   }
   FLEXI_TRY(alter_collection(context_, table, next));
   FLEXI_TRY(save_table(context_.connection, defined, context_.writer));
-  for (const auto& column : next.columns)
-    if (!column.generated.empty()) context_.warn(drivers::changes::omitted_column_warning(context_.address.name_of(table.collection), column.name));
+  warn_of_columns(context_.address.name_of(table.collection), any ? table.definition : tables::Schema(), next, context_.warn);
   tables_[tables::display_name(next.schema, next.table)] = std::move(defined);
   return core::ok();
 }

@@ -15,14 +15,14 @@ std::string omitted_column_warning(const std::string& table, const std::string& 
   return "the generated column \"" + column + "\" is not copied to " + table + ". If it is needed there, compute it from the other columns";
 }
 
+std::string dropped_column_warning(const std::string& table, const std::string& column) {
+  return "the source no longer has the column \"" + column + "\"; " + table + " keeps it until you drop it";
+}
+
 void ChangeWarnings::note_id(const std::string& table, const runtime::JsonMember& id) {
   const bool is_text = id.kind == runtime::JsonMember::Kind::string;
   if (has_text_ids_.try_emplace(table, is_text).first->second == is_text || !mixed_tables_.insert(table).second) return;
   warn_("the table " + table + " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use `flexiconnect mirror`");
-}
-
-void ChangeWarnings::note_dropped_column(const std::string& table, const std::string& column) const {
-  warn_("the source no longer has the column \"" + column + "\"; " + table + " keeps it until you drop it");
 }
 
 core::Result<std::optional<SourceMark>> ChangeWarnings::check_source(const std::string& table, SourceMark stored, SourceMark next,

@@ -27,6 +27,7 @@ std::string with_restart_advice(const std::string& problem);
 
 /// For a generated column of the source, whose values no change event has.
 std::string omitted_column_warning(const std::string& table, const std::string& column);
+std::string dropped_column_warning(const std::string& table, const std::string& column);
 /// Follows "it has no column NAME".
 inline constexpr const char* kIfRestored = " (if the table was restored, run `flexiconnect verify` afterwards)";
 
@@ -42,7 +43,7 @@ class ChangeWarnings {
   }
   /// For a document's id, if its column does not keep the type.
   void note_id(const std::string& table, const runtime::JsonMember& id);
-  void note_dropped_column(const std::string& table, const std::string& column) const;
+  void note_dropped_column(const std::string& table, const std::string& column) const { warn_(dropped_column_warning(table, column)); }
   void note_omitted_column(const std::string& table, const std::string& column) const { warn_(omitted_column_warning(table, column)); }
   /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none: it stays
   core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
