@@ -205,6 +205,19 @@ def test_a_generated_column_is_created_or_reported(target, shop, tmp_path):
     assert (list(target.sql("SELECT * FROM g")), said.count(NOT_COPIED)) == (([(1, 2)], 0) if target.engine == "postgres" else ([(1,)], 1))
 
 
+def test_a_first_child_table_is_no_restore_of_its_parent(logical_server, shop, tmp_path):
+    mirror, insert = Database(logical_server), "INSERT INTO t VALUES (1)"
+    create = "CREATE TABLE t (n int); ALTER TABLE t REPLICA IDENTITY FULL"
+    inherit = "CREATE TABLE child () INHERITS (t); ALTER TABLE child REPLICA IDENTITY FULL; INSERT INTO child VALUES (2)"
+    for statement in (create, insert, inherit, insert, insert):
+        shop.sql(statement)
+        assert LOST_CHANGES not in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+    assert mirror.sql("SELECT count(*) FROM t") == [(4,)]
+    mirror.sql("DELETE FROM ONLY t")
+    shop.sql(insert)
+    assert LOST_CHANGES in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+
+
 def test_a_collection_reports_a_dropped_column(mongo, shop, tmp_path):
     url = mongo.url(uuid.uuid4().hex, "apply=changes&create=yes")
     shop.sql("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)")
