@@ -25,7 +25,7 @@ std::string describe_marks(const std::string& checkpoint) {
 std::string extension_warning(const drivers::Endpoint& endpoint) {
   const auto intended = endpoint.option("format") == "auto" ? formats::intended_extension(endpoint.path) : "";
   if (intended.empty()) return {};
-  return "has an unknown extension, and is taken as plain lines (did you mean ." + std::string(intended) + "? Otherwise name its ?format=)";
+  return "has an unknown extension, so its name selects no format (did you mean ." + std::string(intended) + "? Otherwise name its ?format=)";
 }
 
 const Guarantee kSourceGuarantee{
